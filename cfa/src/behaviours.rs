@@ -22,6 +22,8 @@ pub enum Behaviour {
     WritesLater,
     /// The pointers that it returns or stores lead to memory of the library.
     YieldsOwnMemory,
+    /// It belongs to an installed library that can get addresses only through such functions and its own variables.
+    IsInstalled,
     /// Its first argument says which system call it makes.
     MakesAnySystemCall,
     /// It releases no block of the heap that the program may know, even if the call is unsupported.

@@ -6,6 +6,9 @@ use std::sync::Arc;
 
 use crate::{Behaviour, Behaviours};
 
+/// What the [trap](Construct::Trap) at a call of `mprotect` says.
+pub const PROTECTION: &str = "a change of the protection of other pages than those of one mapping";
+
 /// The construct of an [`Unsupported`](crate::Op::Unsupported) edge. It displays as a noun phrase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Construct {
@@ -37,7 +40,7 @@ pub enum Construct {
     Explained(Box<Construct>, Arc<str>),
     /// An access that may read or write any memory, but changes no variable and calls nothing.
     Access(Arc<str>),
-    /// An ordinary access that may end the execution instead, as one to a protected page does.
+    /// An operation with its ordinary effects that may end the execution instead, as an access to a protected page does.
     Trap(Arc<str>),
     /// Any other construct. The text is only ever shown.
     Other(Arc<str>),

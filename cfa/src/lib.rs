@@ -45,6 +45,7 @@ mod loops;
 mod lvalues;
 mod machine_model;
 mod marks;
+mod member_pointers;
 mod members;
 mod names;
 mod objects;
@@ -72,7 +73,7 @@ pub use behaviours::{Behaviour, Behaviours};
 pub use builder::{Adjacency, Finished, RawGraph};
 pub use checked::{CheckedModule, ListedGuard, Subject, UnsequencedEdges};
 pub use checks::{Category, Fault, Faults, Guard, Operands};
-pub use construct::Construct;
+pub use construct::{Construct, PROTECTION};
 pub use cursor::Builder;
 pub use derivation::Derivation;
 pub use eval::{Undefined, eval};
@@ -96,6 +97,7 @@ pub use machine_model::{
     MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
+pub use member_pointers::{BoundsSource, Holder, MemberPointer, MemberPointers, Receiver};
 pub use members::{Member, Members, PointerVariant};
 pub use names::{Declaration, LoopKind, LoopStatement, Name, source_name};
 pub use numeric::{Congruence, floats};

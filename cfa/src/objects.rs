@@ -338,6 +338,10 @@ pub struct Module {
     pub records: Arc<[crate::types::Record]>,
     /// The expressions that select members of structures.
     pub members: crate::Members,
+    /// The operands that have the bounds of a member array.
+    pub member_pointers: crate::MemberPointers,
+    /// The calls of `setjmp`.
+    pub jump_targets: FxHashSet<Span>,
     /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.
     pub alignments: FxHashMap<usize, u64>,
     /// What the library's functions do, by the names under which the module has or calls them.

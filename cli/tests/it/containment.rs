@@ -48,8 +48,177 @@ static void leave(void) { longjmp(out, 1); }
 void (*hook)(void) = leave;
 int main(void) {
   stack_t stack = {.ss_sp = spare, .ss_size = sizeof spare};
+  signal(SIGSEGV, SIG_DFL);
   sigaltstack(&stack, 0); // OPEN
   if (!setjmp(out)) count();
+}",
+    );
+}
+
+#[test]
+fn an_alternate_stack_is_unused_without_handlers() {
+    assert_open_lines(
+        "#include <signal.h>
+static char spare[65536];
+int main(void) {
+  stack_t stack = {.ss_sp = spare, .ss_size = sizeof spare};
+  sigaltstack(&stack, 0);
+  count();
+}",
+    );
+}
+
+#[test]
+fn code_that_may_run_at_any_time_changes_only_what_it_reaches() {
+    assert_open_lines(
+        "#define _GNU_SOURCE
+#include <signal.h>
+static int late, early, table[4];
+static void handle(int number) { late = 9; }
+static int at(int index) { return table[index]; }
+int main(void) {
+  early = getchar() & 3;
+  sigset(SIGINT, handle); // OPEN
+  late = 0;
+  at(early);
+  return table[late]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_jump_at_any_time_withholds_no_local_proof() {
+    assert_open_lines(
+        "#define _GNU_SOURCE
+#include <setjmp.h>
+#include <signal.h>
+static jmp_buf out;
+static int step, table[4];
+static void handle(int number) { longjmp(out, 1); } // OPEN
+int main(void) {
+  sigset(SIGINT, handle); // OPEN
+  step = 0;
+  if (setjmp(out))
+    return table[step]; // OPEN
+  table[getchar() & 3] = 1;
+  step = 9;
+  for (;;) continue;
+}",
+    );
+}
+
+#[test]
+fn a_read_only_mapping_concerns_only_its_writes() {
+    assert_open_lines(
+        "#include <sys/mman.h>
+int main(void) {
+  char *first = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  char *second = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (first == MAP_FAILED || second == MAP_FAILED) return 1;
+  first[0] = 1;
+  mprotect(first, 4096, PROT_READ);
+  count();
+  second[0] = first[0];
+  if (getchar() == 7)
+    first[1] = 2; // OPEN
+  if (getchar() == 7)
+    mprotect(first, 8192, PROT_READ); // OPEN
+}",
+    );
+}
+
+#[test]
+fn an_address_that_is_rounded_up_stays_in_its_block() {
+    assert_open_lines(
+        "int main(void) {
+  char *block = malloc(64);
+  if (!block) return 1;
+  char *cursor = block + (getchar() & 31);
+  long *cell = (long *)(((unsigned long)cursor + 15) & ~15ul);
+  cell[1] = 0;
+  count();
+  cell[3] = 0; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_changed_format_counts_as_a_literal_with_the_same_conversions() {
+    assert_open_lines(
+        "#include <stdio.h>
+int main(void) {
+  char same[] = \"%d\", other[] = \"%d\";
+  if (getchar() == 7) same[1] = 'i', other[1] = 'n';
+  printf(same, 1);
+  count();
+  printf(other, 1); // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_pointer_of_an_installed_library_reaches_only_what_that_was_given() {
+    assert_open_lines(
+        "# 1 \"/usr/include/store.h\" 1 3
+void keep(const int *); int *kept(void);
+# 5 \"p.c\" 2
+int given, apart, *cells[2] = {&given, &apart};
+int main(void) {
+  keep(&given); // OPEN
+  int *found = kept();
+  *found = 9; // OPEN
+  count();
+  counts[apart] = 0;
+  return counts[given]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn an_installed_library_may_get_an_address_through_its_variables_or_other_code() {
+    for passing in ["shared = &given;", "pair.first = &given;", "hand_over(&given);"] {
+        assert_open_lines(&format!(
+            "# 1 \"/usr/include/store.h\" 1 3
+extern int *shared; extern struct pair {{ int *first, *second; }} pair; int *kept(void);
+# 5 \"p.c\" 2
+int given; void hand_over(const int *);
+int main(void) {{
+  {passing}
+  int *found = kept();
+  given = 0;
+  *found = 9; // OPEN
+  return counts[given]; // OPEN
+}}"
+        ));
+    }
+}
+
+#[test]
+fn the_objects_of_an_obstack_lie_in_its_own_chunks() {
+    assert_open_lines(
+        "#include <obstack.h>
+#include <stdlib.h>
+#define obstack_chunk_alloc malloc
+#define obstack_chunk_free free
+int main(void) {
+  struct obstack pool;
+  obstack_init(&pool);
+  long *number = obstack_alloc(&pool, sizeof *number); // OPEN
+  *number = getchar();
+  count();
+}",
+    );
+}
+
+#[test]
+fn alloca_in_a_loop_is_an_allocation() {
+    assert_open_lines(
+        "int main(void) {
+  for (int i = 0; i < 100; i++) {
+    struct item *new = __builtin_alloca(sizeof *new);
+    new->kind = getchar() & 3, new->next = items, items = new;
+  }
+  count();
 }",
     );
 }
@@ -143,6 +312,36 @@ void use(int index) { table[index & 3] = 1; }
 int main(void) { ask(getchar() & 127); use(getchar()); }";
     let text = output(program, &["--verbose"]);
     assert!(text.contains("p.c:5:23: proved [out-of-bounds-write]"), "{text}");
+}
+
+#[test]
+fn the_code_after_a_limit_that_is_always_too_large_has_proofs() {
+    assert_open_lines(
+        "#include <stdio.h>
+int main(void) {
+  char line[64];
+  fgets(line, 200, stdin); // OPEN
+  count();
+}",
+    );
+}
+
+#[test]
+fn a_guessed_address_causes_no_later_violation() {
+    let program = "#include <assert.h>
+#include <stdio.h>
+int apart, meant;
+int main(void) {
+  int *cell = &meant;
+  if (getchar() == 'a' && fread(&cell, sizeof cell, 1, stdin) != 1) return 0;
+  int is_apart = cell == &apart;
+  *cell = 1;
+  assert(apart == 0);
+  return is_apart;
+}";
+    let run = Folder::with_program(program).run(&[], &["--64", "--steplimit", "2G"]);
+    let text = String::from_utf8(run.stdout).unwrap();
+    assert!(text.contains("p.c:8:3") && !text.contains("error[assertion]"), "{text}");
 }
 
 #[test]

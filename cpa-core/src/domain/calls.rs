@@ -149,7 +149,7 @@ pub trait Calls: Domain {
     }
 
     /// The functions that a modular pass must analyse for all arguments, since they may run
-    /// without a call.
+    /// without a call. A floor proves nothing about them.
     fn entered_from_outside(&self) -> Vec<FuncId> {
         Vec::new()
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs `--self-check` on random programs with the shapes of real code: nested loops with several
-//! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions and `alloca`.
+//! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions, `alloca`,
+//! member arrays, addresses in integers and protected pages.
 //! A third of the programs have threads or signal handlers, and another third is also checked
 //! for initialisation and leaks.
 

@@ -9,6 +9,8 @@ char *strcpy(char *, const char *), *strdup(const char *), *strchr(const char *,
 size_t strlen(const char *);
 long strtol(const char *, char **, int);
 int snprintf(char *, size_t, const char *, ...);
+void *mmap(void *, size_t, int, int, int, long);
+int mprotect(void *, size_t, int);
 unsigned __VERIFIER_nondet_uint(void);
 _Bool __VERIFIER_nondet_bool(void);
 
@@ -17,14 +19,18 @@ struct vector { unsigned *items; int length, capacity; };
 struct handler { void (*call)(int *); int *data; };
 struct packet { char *data; union { unsigned size; unsigned short size_halves[2]; unsigned char size_bytes[4]; }; };
 struct term { int kind; union { char *word; long count; struct term *head; char bytes[8]; }; };
+struct record { int kind; char name[8]; int *cell; char tail[8]; int size; };
 
 static struct packet shared_packet;
+static struct record records[3];
+static struct { char *at; } cursor;
 static unsigned total, mode, table[8];
 static int first_cell, second_cell, *pointers[2] = {&first_cell, &second_cell};
 static struct node *last;
 
 static void count(unsigned amount) { total += amount; }
 static int pick(unsigned index) { return table[index & 7] & 15; }
+static void put(char *text, int at) { text[at] = 9; }
 static void clear(int *cell) { *cell = 0; }
 static void increment(int *cell) { *cell = (*cell & 255) + 1; }
 static void remember(int *cell) { total = *cell; }

@@ -547,7 +547,11 @@ impl Analyser<dyn AnyDomain> {
         if !is_modular {
             result.clone()?;
         }
-        let exports = self.conclude(cx, solver.log(), request)?;
+        let mut log = solver.log();
+        if precision == crate::FLOOR {
+            log.skipped.extend(self.domain.entered_from_outside());
+        }
+        let exports = self.conclude(cx, log, request)?;
         self.fixpoint = (!is_modular).then_some(solver);
         result.map(|_| exports)
     }

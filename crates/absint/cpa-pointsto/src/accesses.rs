@@ -9,7 +9,7 @@ use cpa_core::domain::Use;
 
 use crate::classes::Traits;
 use crate::domain::Path;
-use crate::effects::{Effect, Question};
+use crate::effects::{Effect, Later, Question};
 use crate::expressions::typed;
 use crate::memory::{Place, size_of};
 use crate::offsets::{Bytes, Offsets};
@@ -73,6 +73,12 @@ impl Transfer<'_> {
             return path.state.add(value);
         }
         let term = Term::leaf(Operator::Global(var));
+        if self.has_later(Later::Calls) {
+            let targets = self.memory.variable(var).0;
+            if self.ask(Question::HasEscaped(targets)) {
+                path.state.facts.retain(|fact| fact.term != term);
+            }
+        }
         if let Some(known) = path.state.find(term) {
             return known;
         }
@@ -110,14 +116,33 @@ impl Transfer<'_> {
         }
         let (targets, place) = self.memory.variable(var);
         let access = self.memory.access(targets, place);
-        self.memory.store(access, path.state[slot]);
+        let value = if self.is_contended(var) {
+            self.published(path.state[slot])
+        } else {
+            path.state[slot]
+        };
+        self.note_definition(targets, &value);
+        self.memory.store(access, value);
         if !is_initialiser {
             path.effects.push(Effect::Write(access, targets));
+            if !self.is_contended(var) {
+                path.state.equate(term, slot);
+            }
         }
-        if self.is_contended(var) {
-            self.publish(&path.state[slot]);
-        } else if !is_initialiser {
-            path.state.equate(term, slot);
+    }
+
+    /// Notes that a library defines the variables `targets`, if the current edge gives them its first `value`.
+    fn note_definition(&mut self, targets: TargetSet, value: &Value) {
+        if !self.syntax.externals.installed_calls.is_empty()
+            && self.tables.startup.contains(self.edge.index())
+            && (value.is_wild()
+                || self
+                    .checked
+                    .module
+                    .library_variables
+                    .contains(&self.checked.edge(self.edge).span))
+        {
+            self.memory.note_foreign(targets);
         }
     }
 
@@ -128,6 +153,9 @@ impl Transfer<'_> {
         self.note_concurrent_access(path, pointer, access, false);
         let loaded = self.memory.load(access);
         let mut value = loaded.stored;
+        if self.is_in_model() {
+            value = value.unbounded(&mut self.memory.sets);
+        }
         let Offsets { low, high, .. } = place.offsets;
         let is_written = !pointer.flags.contains(Flags::UNWRITTEN)
             || low == high && pointer.written.cover(low, low + size_of(place.ty));
@@ -170,14 +198,14 @@ impl Transfer<'_> {
         typed(&mut path.state, slot, ty)
     }
 
-    /// Whether another process or the library may write to the target of `pointer` between any two accesses.
+    /// Whether another process or code that is not analysed may write to the target of `pointer` between any two accesses.
     fn may_change_at_any_time(&mut self, pointer: &Value) -> bool {
-        if !self.tables.has_shared_memory && !self.syntax.lends_memory {
+        let is_written_later = self.has_later(Later::Writes);
+        if !self.tables.has_shared_memory && !is_written_later {
             return false;
         }
         let pointer = pointer.as_pointer(self.memory.word);
-        pointer.is_wild()
-            || self.syntax.lends_memory && self.ask(Question::HasEscaped(pointer.targets))
+        pointer.is_wild() || is_written_later && self.ask(Question::HasEscaped(pointer.targets))
     }
 
     /// Writes `slot`, of type `ty`, at an `address` that has been checked.
@@ -186,10 +214,9 @@ impl Transfer<'_> {
         self.share(&mut path.state, slot);
         path.state[base].written.add(offset, offset + size_of(ty));
         let place = Place { offsets: Offsets::constant(offset.into()), ty };
-        self.write(path, base, place, path.state[slot]);
-        if self.has_threads() {
-            self.publish(&path.state[slot]);
-        } else {
+        let value = self.published(path.state[slot]);
+        self.write(path, base, place, value);
+        if !self.has_threads() {
             path.state.equate(Term::unary(Operator::Load(offset, ty), base), slot);
         }
     }
@@ -200,9 +227,11 @@ impl Transfer<'_> {
             value = value.without_provenance();
         }
         let pointer = path.state[base].as_pointer(self.memory.word).for_use();
-        let access = self.memory.access(pointer.targets, place);
+        let targets = self.written_targets(path, base, place, pointer.targets);
+        let access = self.memory.bounded_access(targets, place);
         self.note_concurrent_access(path, &pointer, access, true);
         if !pointer.targets.is_empty() {
+            self.note_definition(pointer.targets, &value);
             self.note_use(access, pointer.targets);
             self.memory.store(access, value);
             path.effects.push(Effect::Write(access, pointer.targets));

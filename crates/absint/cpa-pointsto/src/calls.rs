@@ -11,7 +11,7 @@ use crate::blocks::elements;
 use crate::classes::Traits;
 use crate::contexts::{CallSite, Context};
 use crate::domain::{Path, PointsTo};
-use crate::effects::{Effect, Position, Question, Scope};
+use crate::effects::{Effect, Later, Position, Question, Scope};
 use crate::races::Actors;
 use crate::state::{Frame, Jump, Operator, Slot, State, Term};
 use crate::transfer::{Infeasible, Transfer};
@@ -100,10 +100,11 @@ impl Calls for PointsTo {
             // The new thread has its own copies of thread-local variables.
             (caller.state.facts, caller.state.assigned) = Default::default();
             caller.state.actors = Actors::SPAWNED;
-            frame
-                .arguments
-                .iter()
-                .for_each(|&it| self.memory.share_with_threads(&caller.state[it]));
+            for &argument in &frame.arguments {
+                caller.state[argument] =
+                    self.at(site.edge, &mut ()).published(caller.state[argument]);
+                self.memory.share_with_threads(&caller.state[argument]);
+            }
         }
         // A library model has no use for facts, and handlers run at so many points that none holds at all.
         let has_facts = !self.checked.module.is_model(call.func)
@@ -201,6 +202,11 @@ impl Calls for PointsTo {
         caller.set_result(result);
     }
 
+    fn entered_from_outside(&self) -> Vec<FuncId> {
+        let is_reached = self.effects.later == Later::Calls;
+        self.tables.interference.concurrent().filter(|_| is_reached).collect()
+    }
+
     fn apply_model(
         &mut self,
         func: FuncId,
@@ -222,6 +228,7 @@ impl Transfer<'_> {
         let mut frame = Frame::default();
         for (&param, &arg) in self.checked.func(callee).params.iter().zip(args) {
             let slot = self.copy_of(path, arg, self.checked.var(param).ty)?;
+            let slot = self.for_callee(path, callee, (arg, args), slot);
             frame.arguments.push(slot);
             frame.variables.push((param, slot));
         }
@@ -232,10 +239,20 @@ impl Transfer<'_> {
 
     /// Assigns the result of the call at the current edge.
     pub(crate) fn leave(&mut self, path: &mut Path) -> Result<(), Infeasible> {
-        let slot = path.call.take().and_then(|call| call.result).expect("the callee has ended");
+        let mut slot = path.call.take().and_then(|call| call.result).expect("the callee has ended");
+        if self.is_in_installed_call() {
+            // The library gets the result of a callback.
+            self.memory.expose(&path.state[slot]);
+        }
         let Op::Call { callee, result: Some(result), .. } = self.checked.edge(self.edge).op else {
             return Ok(());
         };
+        if !self.is_in_model()
+            || !self.checked.module.is_model(callee)
+            || self.checked.var(result).scope == cfa::Scope::Global
+        {
+            slot = self.unbounded(path, slot);
+        }
         self.note_result(path, slot);
         let [from, to] = [self.checked.func(callee).ret.unwrap_or(result), result]
             .map(|var| self.checked.var(var).ty);

@@ -10,11 +10,16 @@ use crate::accesses::Address;
 use crate::classes::Traits;
 use crate::conditions::origin;
 use crate::domain::Path;
+use crate::effects::Question;
 use crate::offsets::{Bytes, Offsets, at_least};
 use crate::state::{Operator, Slot, Term};
 use crate::targets::Operation;
 use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
+
+/// The faults of leaving the bounds of an object or an array.
+const OVERRUNS: [Fault; 3] =
+    [Fault::OutOfBoundsRead, Fault::OutOfBoundsWrite, Fault::OutOfBoundsPointer];
 
 /// Whether the bytes from `start` to `end`, counted from `pointer`, lie within its object.
 fn is_inside(pointer: &Value, start: i128, end: i128) -> bool {
@@ -25,7 +30,29 @@ fn is_inside(pointer: &Value, start: i128, end: i128) -> bool {
 
 impl Transfer<'_> {
     pub(crate) fn raise(&mut self, faults: &[Fault], cause: Cause) {
+        self.may_overrun |= faults.iter().any(|fault| OVERRUNS.contains(fault));
         faults.iter().for_each(|&fault| self.alarms.raise(fault, cause, Known::Nothing));
+    }
+
+    /// The `outcome` of the current edge, unless all executions end there by leaving the bounds of an object. The path then
+    /// goes on as if the access had fitted, so that the code after it is analysed.
+    pub(crate) fn despite_overrun(
+        &mut self,
+        path: &mut Path,
+        outcome: Result<(), Infeasible>,
+    ) -> Result<(), Infeasible> {
+        if !self.may_overrun {
+            return outcome;
+        }
+        *self.effects.overruns.entry((self.unit, self.edge)).or_default() |= outcome.is_ok();
+        if outcome.is_ok() || !self.ask(Question::AlwaysOverruns(self.unit, self.edge)) {
+            return outcome;
+        }
+        if let Some(var) = self.checked.edge(self.edge).op.written() {
+            let slot = path.state.add(Value::INDETERMINATE);
+            self.assign(path, var, slot);
+        }
+        Ok(())
     }
 
     /// Raises alarms about `pointer`. If that is wild, their true cause is that its object is unknown.

@@ -3,13 +3,15 @@
 //!
 //! A field has all values that any code stores at any time, so memory needs no care. Other threads only
 //! invalidate what a state adds to that: its facts about loads, and which objects are live. Handlers
-//! are calls, except during a block operation whose fields they do not use.
+//! are calls, except during a block operation whose fields they do not use. Code that is not analysed and may run at any
+//! time invalidates the same, for the escaped objects.
 
 use cfa::{FuncId, VarId};
+use cpa_core::domain::Use;
 
 use crate::classes::Traits;
 use crate::domain::Path;
-use crate::effects::{Effect, Question, Scope};
+use crate::effects::{Effect, Later, Question, Scope};
 use crate::memory::{AccessId, Place};
 use crate::state::Slot;
 use crate::targets::TargetSet;
@@ -21,6 +23,16 @@ impl Transfer<'_> {
         self.tables.threads.is_some()
     }
 
+    /// Whether an execution reaches a construct after which code that is not analysed has such an `effect` at any time.
+    pub(crate) fn has_later(&mut self, effect: Later) -> bool {
+        self.syntax.externals.may_interfere && self.ask(Question::Later(effect))
+    }
+
+    /// Whether such code may release any allocated object.
+    pub(crate) fn may_be_freed_later(&mut self) -> bool {
+        self.tables.interference.may_free() && self.has_later(Later::Calls)
+    }
+
     /// Whether another thread may change the global variable `var` at any time.
     pub(crate) fn is_contended(&self, var: VarId) -> bool {
         self.has_threads() && !self.checked.module.is_per_thread(var)
@@ -30,18 +42,21 @@ impl Transfer<'_> {
     /// thread ends with it, without any operation.
     pub(crate) fn may_be_released_by_thread(&mut self, targets: TargetSet) -> bool {
         let traits = self.memory.sets.digest(targets).traits;
-        self.has_threads()
-            && traits.intersects(Traits::MORTAL)
-            && (traits.contains(Traits::STACK)
-                || self.ask(Question::Releases(Scope::Threads, targets)))
+        traits.intersects(Traits::ALLOCATED) && self.may_be_freed_later()
+            || self.has_threads()
+                && traits.intersects(Traits::MORTAL)
+                && (traits.contains(Traits::STACK)
+                    || self.ask(Question::Releases(Scope::Threads, targets)))
     }
 
     /// Marks the pointers whose objects other threads may have released by now.
     pub(crate) fn let_threads_run(&mut self, path: &mut Path) {
+        // Code without a body may have got any pointer.
+        let is_any_known = self.may_be_freed_later();
         for slot in (0..path.state.values.len()).map(Slot::new) {
             let Value { flags, targets, .. } = path.state[slot];
             if flags.intersects(Flags::WILD)
-                || flags.contains(Flags::SHARED)
+                || (flags.contains(Flags::SHARED) || is_any_known)
                     && !flags.contains(Flags::DANGLING)
                     && self.may_be_released_by_thread(targets)
             {
@@ -50,12 +65,15 @@ impl Transfer<'_> {
         }
     }
 
-    /// Notes that another thread may get `value`. The class of a thread-local object stands for the
-    /// copy of the current thread alone, so the analysis cannot follow its address there.
-    pub(crate) fn publish(&mut self, value: &Value) {
-        if self.memory.sets.digest(value.targets).traits.contains(Traits::THREAD_LOCAL) {
-            *self.has_given_up = true;
+    /// `value` as another thread may get it. The class of a thread-local object stands for the copy of the current
+    /// thread alone, so its address becomes a wild pointer.
+    pub(crate) fn published(&mut self, value: Value) -> Value {
+        if !self.memory.sets.digest(value.targets).traits.contains(Traits::THREAD_LOCAL) {
+            return value;
         }
+        self.memory.blame(Use::Exposure);
+        self.memory.escape(value.targets);
+        Value { targets: TargetSet::EMPTY, ..value }.or_wild(Flags::ESCAPED)
     }
 
     /// Notes a load or a store, if a handler may make it.

@@ -32,7 +32,7 @@ impl Transfer<'_> {
             let pointer = self.evaluate(path, pointer)?;
             return Ok((!self.may_call(path, pointer, function)).then_some(op != CmpOp::Eq));
         }
-        if let Some(&(var, address)) = self.syntax.traps.get(&sides[1])
+        if let Some(&(var, address)) = self.syntax.externals.traps.get(&sides[1])
             && !self.may_trap(path, var, address)?
         {
             return Ok(Some(false));

@@ -13,7 +13,7 @@ use smallvec::SmallVec;
 
 use crate::calls::ActiveCall;
 use crate::contexts::Contexts;
-use crate::effects::{Effect, Effects, PointId, Position};
+use crate::effects::{Effect, Effects, Later, PointId, Position};
 use crate::estimates::Yield;
 use crate::memory::Memory;
 use crate::state::State;
@@ -71,7 +71,7 @@ pub struct PointsTo {
     pub(crate) contexts: Contexts,
     /// The values that the load or the call at each edge has yielded.
     pub(crate) results: Vec<Option<Yield>>,
-    /// Whether the pass has met something that the domain does not cover.
+    /// Whether a pass has asked for what only another domain can give: a skipped call, or a state without any knowledge.
     pub(crate) has_given_up: bool,
     /// The number of blocks that have been entered since the last review of the effects.
     unreviewed_blocks: usize,
@@ -112,7 +112,7 @@ impl PointsTo {
             memory: &mut self.memory,
             effects: &mut self.effects,
             results: &mut self.results,
-            has_given_up: &mut self.has_given_up,
+            may_overrun: false,
             alarms,
         }
     }
@@ -169,7 +169,8 @@ impl Domain for PointsTo {
         let outcome = match step {
             Step::Edge(edge) => {
                 path.state.collect_garbage();
-                transfer.transfer(&mut path, &transfer.checked.edge(edge).op)
+                let outcome = transfer.transfer(&mut path, &transfer.checked.edge(edge).op);
+                transfer.despite_overrun(&mut path, outcome)
             }
             Step::Enter(_) => transfer.enter(&mut path),
             Step::Leave(_) => transfer.leave(&mut path),
@@ -194,7 +195,6 @@ impl Domain for PointsTo {
         let Op::Assume { cond, .. } = self.checked.edge(sides[0]).op else {
             unreachable!("only assumptions branch")
         };
-        let is_trap = self.syntax.traps.contains_key(&sides[1]);
         let mut transfer = self.at(sides[0], env.alarms);
         let outcomes: &[bool] = match transfer.outcome(&mut path, cond, sides) {
             Ok(Some(false)) => &[false],
@@ -203,8 +203,7 @@ impl Domain for PointsTo {
             Err(_) => &[],
         };
         for (mut path, &truth) in std::iter::repeat_n(path, outcomes.len()).zip(outcomes) {
-            // An access that does not trap goes on in either case.
-            if is_trap || transfer.assume(&mut path, cond, truth).is_ok() {
+            if transfer.assume(&mut path, cond, truth).is_ok() {
                 next[usize::from(truth)].push(path);
             }
         }
@@ -243,7 +242,12 @@ impl Passes for PointsTo {
     }
 
     fn estimates(&mut self) -> Estimates {
-        self.estimates_of_fixpoint()
+        // The functions that outside code calls are not analysed for those calls.
+        if self.effects.later == Later::Calls {
+            Estimates::default()
+        } else {
+            self.estimates_of_fixpoint()
+        }
     }
 
     fn spills(&self) -> Spills {
@@ -299,6 +303,9 @@ impl Unknowns for PointsTo {
         }
         if self.is_stable() {
             self.effects.review_history(&mut self.memory);
+        }
+        if self.is_stable() {
+            self.effects.review_overruns(&mut self.memory);
         }
     }
 }

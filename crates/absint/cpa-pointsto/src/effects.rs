@@ -8,7 +8,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
-use cfa::{FuncId, NodeId};
+use cfa::{EdgeId, FuncId, NodeId};
 use cpa_core::domain::{Readers, Schedule, Unit};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
@@ -71,6 +71,17 @@ pub(crate) enum Effect {
     Call(Scope),
 }
 
+/// What code that is not analysed may do at any time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+pub(crate) enum Later {
+    #[default]
+    Nothing,
+    /// It writes to escaped objects.
+    Writes,
+    /// It also calls functions of the program.
+    Calls,
+}
+
 /// A question whose answer can only turn from no to yes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Question {
@@ -90,6 +101,10 @@ pub(crate) enum Question {
     IsShared(TargetSet),
     /// May a handler be left by `longjmp`?
     HandlerJumps,
+    /// May code that is not analysed do at least that?
+    Later(Later),
+    /// Has the analysis once been stable while all executions left the bounds of an object there?
+    AlwaysOverruns(Unit, EdgeId),
 }
 
 /// The effects on all paths to an exit.
@@ -145,6 +160,11 @@ pub(crate) struct Effects {
     points: FxHashMap<(Unit, Position, Jump), PointId>,
     /// Whether a handler may be left by `longjmp`.
     pub(crate) handler_jumps: bool,
+    pub(crate) later: Later,
+    /// The operations that may leave the bounds of an object, each with whether an execution gets past it.
+    pub(crate) overruns: FxHashMap<(Unit, EdgeId), bool>,
+    /// Those that [always do](Question::AlwaysOverruns).
+    certain_overruns: FxHashSet<(Unit, EdgeId)>,
     /// The calls, each from a point by way of some releases to the entry of a unit.
     entries: FxHashSet<(PointId, Option<Effect>, PointId)>,
     summaries: FxHashMap<Scope, Summary>,
@@ -321,6 +341,8 @@ impl Effects {
             Question::HasForeignPointers => memory.has_foreign_pointers(),
             Question::IsShared(targets) => memory.is_shared(targets),
             Question::HandlerJumps => self.handler_jumps,
+            Question::Later(effect) => self.later >= effect,
+            Question::AlwaysOverruns(unit, edge) => self.certain_overruns.contains(&(unit, edge)),
             Question::HasEscaped(targets) => {
                 memory.sets.classes(targets).any(|class| memory.has_escaped(class))
             }
@@ -350,6 +372,16 @@ impl Effects {
             {
                 memory.schedule.wake(&mut self.answers[index].take().expect("the answer was no"));
             }
+        }
+    }
+
+    /// Wakes the analyses that have ended at an operation which always leaves its bounds. All others must be stable.
+    pub(crate) fn review_overruns(&mut self, memory: &mut Memory) {
+        let known = self.certain_overruns.len();
+        let certain = self.overruns.iter().filter(|&(_, &is_passed)| !is_passed);
+        self.certain_overruns.extend(certain.map(|(&place, _)| place));
+        if self.certain_overruns.len() > known {
+            self.review(memory);
         }
     }
 

@@ -58,7 +58,7 @@ impl Transfer<'_> {
     /// Notes that the load or the call at the current edge yields `slot`. Library models are
     /// left out, since some of their calls are not followed.
     pub(crate) fn note_result(&mut self, path: &Path, slot: Slot) {
-        if self.contexts[self.unit].users_call.is_none() {
+        if !self.is_in_model() {
             let new = Yield::of(path.state[slot], self.memory);
             let known = &mut self.results[self.edge.index()];
             *known = Some(known.map_or(new, |known| known.join(new)));

@@ -37,10 +37,10 @@
 //! | `state` | what is known at a point |
 //! | `memory` | the values of fields; the objects that wild pointers and other threads may reach |
 //! | `domain`, `contexts`, `calls`, `effects` | the interface to the solver; calling contexts; what calls change |
-//! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation`, `unsupported` | the meaning of operations |
+//! | `transfer`, `expressions`, `conditions`, `accesses`, `members`, `blocks`, `lifetimes`, `initialisation`, `unsupported` | the meaning of operations |
 //! | `concurrency`, `races` | threads and handlers |
 //! | `checks`, `estimates` | alarms; the values for the memory domain |
-//! | `syntax` | variables with a special role |
+//! | `syntax`, `externals` | variables with a special role; calls of code that is not analysed |
 
 mod accesses;
 mod blocks;
@@ -54,8 +54,10 @@ mod domain;
 mod effects;
 mod estimates;
 mod expressions;
+mod externals;
 mod initialisation;
 mod lifetimes;
+mod members;
 mod memory;
 mod offsets;
 mod provenance;

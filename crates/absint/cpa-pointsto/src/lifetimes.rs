@@ -136,8 +136,8 @@ impl Transfer<'_> {
         if !self.memory.sets.digest(targets).traits.intersects(Traits::MORTAL) {
             return false;
         }
-        if self.has_threads() {
-            return self.may_be_released_by_thread(targets);
+        if self.has_threads() || self.may_be_freed_later() {
+            return !self.has_threads() || self.may_be_released_by_thread(targets);
         }
         let released = self.effects.released_before(path.point, &self.memory.schedule);
         !released.is_empty()

@@ -80,6 +80,8 @@ pub(crate) struct Loaded {
 struct Field {
     class: Class,
     place: Place,
+    /// The parts of the objects to which the field is limited, such as a member array in each element of an array.
+    window: Option<Elements>,
     /// The values of the stores to exactly this place.
     written: Value,
     /// The values in this place from all overlapping stores; `None` until the field is read.
@@ -92,6 +94,15 @@ struct Field {
     subscribers: Vec<AccessId>,
     growths: u32,
     computed_growths: u32,
+}
+
+impl Field {
+    fn overlaps(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|it| it.place.elements());
+        own.overlaps(others)
+            && (self.window.is_none() && other.window.is_none()
+                || self.window.unwrap_or(own).overlaps(other.window.unwrap_or(others)))
+    }
 }
 
 /// The loads and stores at one place relative to one set of targets.
@@ -113,6 +124,8 @@ struct ClassState {
     successors: Vec<Class>,
     /// Whether all bytes of an object may be set to 0 at once.
     is_cleared: bool,
+    /// Whether the class is a variable that a library defines, and so may read.
+    is_foreign: bool,
     is_exposed: bool,
     has_escaped: bool,
     /// Whether another thread than the one that creates an object may get its address.
@@ -134,7 +147,7 @@ pub(crate) struct Memory {
     sites: FxHashMap<Site, SmallVec<Class, 2>>,
     startup: objects::Startup,
     fields: Vec<Field>,
-    field_ids: FxHashMap<(Class, Place), FieldId>,
+    field_ids: FxHashMap<(Class, Place, Option<Elements>), FieldId>,
     accesses: Vec<Access>,
     access_ids: FxHashMap<(TargetSet, Place), AccessId>,
     /// The accesses that have got pending fields since the last [`Self::propagate`].
@@ -177,14 +190,24 @@ impl Memory {
 
     /// The access to `place`, relative to a pointer with `targets`. It covers only valid offsets.
     pub(crate) fn access(&mut self, targets: TargetSet, place: Place) -> AccessId {
+        let targets = self.sets.unbounded(targets);
+        self.bounded_access(targets, place)
+    }
+
+    /// The same for an access that stays within the member arrays of the `targets`.
+    pub(crate) fn bounded_access(&mut self, targets: TargetSet, place: Place) -> AccessId {
         if let Some(&known) = self.access_ids.get(&(targets, place)) {
             return known;
         }
         self.limit_work();
+        let span = place.elements().span().filter(|_| !place.offsets.is_constant());
         let mut fields = Vec::new();
         for target in Rc::clone(self.sets.get(targets)).iter() {
             let offsets = target.offsets.plus(place.offsets);
-            fields.extend(self.field(target.class, Place { offsets, ..place }));
+            let reach = span
+                .map(|it| Elements { starts: target.offsets.plus(it.starts).unbounded(), ..it });
+            let window = self.sets.member_of(target).or(reach).filter(|it| it.have_gaps());
+            fields.extend(self.field(target.class, Place { offsets, ..place }, window));
         }
         let id = AccessId::new(self.accesses.len());
         self.accesses.push(Access {
@@ -198,40 +221,51 @@ impl Memory {
         id
     }
 
-    /// The field for the part of `place` that lies within the objects of `class`, if there is any.
-    fn field(&mut self, class: Class, mut place: Place) -> Option<FieldId> {
+    /// The field for the part of `place` that lies within the objects of `class` and starts in the `window`, if there is any.
+    fn field(
+        &mut self,
+        class: Class,
+        mut place: Place,
+        mut window: Option<Elements>,
+    ) -> Option<FieldId> {
         self.charge(1);
         let last = self.sets.class(class).size.last_start(size_of(place.ty));
         place.offsets = place.offsets.within(0, last)?;
         if self.has_unknown_contents(class) {
-            place.offsets = Offsets::ALL.within(0, last)?;
+            (place.offsets, window) = (Offsets::ALL.within(0, last)?, None);
+        } else if let Some(Elements { starts, bytes }) =
+            window.take_if(|it| it.starts.is_constant())
+        {
+            place.offsets =
+                place.offsets.within(starts.low, starts.low.saturating_add(bytes - 1))?;
         }
         let id = FieldId::new(self.fields.len());
-        let known = *self.field_ids.entry((class, place)).or_insert(id);
+        let known = *self.field_ids.entry((class, place, window)).or_insert(id);
         if known != id {
             return Some(known);
         }
         self.charge(self.classes[class.index()].fields.len() / 2);
-        let mut overlapping = SmallVec::from([id]);
-        for &other in &self.classes[class.index()].fields {
-            let data = &mut self.fields[other.index()];
-            if data.place.elements().overlaps(place.elements()) {
-                data.overlapping.push(id);
-                overlapping.push(other);
-            }
-        }
-        self.classes[class.index()].fields.push(id);
-        self.fields.push(Field {
+        let mut new = Field {
             class,
             place,
+            window,
             written: Value::NONE,
             loaded: None,
             is_torn: false,
-            overlapping,
+            overlapping: SmallVec::from([id]),
             subscribers: Vec::new(),
             growths: 0,
             computed_growths: 0,
-        });
+        };
+        for &other in &self.classes[class.index()].fields {
+            let data = &mut self.fields[other.index()];
+            if data.overlaps(&new) {
+                data.overlapping.push(id);
+                new.overlapping.push(other);
+            }
+        }
+        self.classes[class.index()].fields.push(id);
+        self.fields.push(new);
         Some(id)
     }
 
@@ -360,6 +394,12 @@ impl Memory {
             self.blame(Use::StoreInEscaped);
             self.escape_value(value);
         }
+        if self.classes[class.index()].is_foreign {
+            self.expose(&Value {
+                flags: value.flags - Flags::FOREIGN - Flags::OF_FOREIGN,
+                ..*value
+            });
+        }
         if self.classes[class.index()].is_shared {
             self.share_with_threads(value);
         }
@@ -479,10 +519,11 @@ impl Memory {
     }
 
     fn copy_field(&mut self, field: FieldId, class: Class) {
-        let Field { place, written, .. } = self.fields[field.index()];
+        let Field { place, window, written, .. } = self.fields[field.index()];
         if !written.is_empty()
-            && let Some(copy) = self.field(class, place)
+            && let Some(copy) = self.field(class, place, window)
         {
+            let written = written.unbounded(&mut self.sets);
             self.write(copy, &written);
         }
     }

@@ -104,6 +104,11 @@ impl Offsets {
         Self::multiples(Interval::TOP, 1 << (self.stride | self.phase).trailing_zeros().min(12))
     }
 
+    /// All numbers with the same stride and phase.
+    pub(crate) fn unbounded(self) -> Self {
+        if self.is_constant() { self } else { Self { low: Bytes::MIN, high: Bytes::MAX, ..self } }
+    }
+
     /// The members from `low` to `high`; `None` if there are none.
     pub(crate) fn within(self, low: Bytes, high: Bytes) -> Option<Self> {
         if low <= self.low && self.high <= high {
@@ -148,6 +153,21 @@ pub(crate) struct Elements {
 }
 
 impl Elements {
+    /// The greatest distance from a pointer that is part of a [span](Self::span).
+    const MAX_SPAN: i128 = 1 << 20;
+
+    /// One element that covers them all, unless that is very large.
+    pub(crate) fn span(self) -> Option<Self> {
+        let Offsets { low, high, .. } = self.starts;
+        (self.starts.range().abs().high <= Self::MAX_SPAN)
+            .then(|| Self { starts: Offsets::constant(low.into()), bytes: high - low + self.bytes })
+    }
+
+    /// Whether bytes lie between each two of them.
+    pub(crate) fn have_gaps(self) -> bool {
+        self.starts.is_constant() || self.bytes < self.starts.stride
+    }
+
     /// The distances from an element of `other` to one of `self` are congruent to the second result
     /// modulo the first.
     fn distances_from(self, other: Self) -> (i64, i64) {

@@ -58,7 +58,7 @@ impl Transfer<'_> {
             && pointer.sources.is_empty();
         // An unknown format tries each argument as a pointer.
         if (pointer.is_numeric() || is_unmodelled)
-            && !self.syntax.unchecked_calls.contains(&self.memory.spills.span)
+            && !self.syntax.externals.unchecked_calls.contains(&self.memory.spills.span)
         {
             self.memory.note_numeric_pointer();
         }

@@ -4,7 +4,7 @@
 use cfa::firmware::External;
 use cfa::{
     CheckedModule, Choice, Construct, CopyShape, EdgeId, ExprId, Exprs, Filling, HavocOrigin,
-    IntTy, ObjectOp, Op, Query, VarId,
+    IntTy, ObjectOp, Op, Query, Receiver, VarId,
 };
 use cfa_analysis::slot_of;
 use cpa_core::domain::{Alarms, Unit};
@@ -38,7 +38,8 @@ pub(crate) struct Transfer<'t> {
     pub(crate) memory: &'t mut Memory,
     pub(crate) effects: &'t mut Effects,
     pub(crate) results: &'t mut [Option<Yield>],
-    pub(crate) has_given_up: &'t mut bool,
+    /// Whether an alarm has been raised for leaving the bounds of an object.
+    pub(crate) may_overrun: bool,
     pub(crate) alarms: &'t mut dyn Alarms,
 }
 
@@ -49,7 +50,9 @@ impl Transfer<'_> {
     }
 
     pub(crate) fn transfer(&mut self, path: &mut Path, op: &Op) -> Result<(), Infeasible> {
-        if self.has_threads() && !matches!(op, Op::Skip | Op::Assume { .. } | Op::Assign { .. }) {
+        if !matches!(op, Op::Skip | Op::Assume { .. } | Op::Assign { .. })
+            && (self.has_threads() || self.may_be_freed_later())
+        {
             self.let_threads_run(path);
         }
         match *op {
@@ -66,7 +69,9 @@ impl Transfer<'_> {
                     slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
                 }
                 self.keep_provenance(var, &path.state[slot]);
+                let slot = self.for_variable(path, var, Some(value), slot);
                 self.assign(path, var, slot);
+                self.allow_for_later_jumps(path)?;
             }
             Op::Havoc { var, ref origin } => {
                 let value = self.arbitrary(var, origin);
@@ -78,11 +83,14 @@ impl Transfer<'_> {
                 let address = self.valid_address(path, addr, ty, false)?;
                 let slot = self.load(path, address, ty)?;
                 self.note_result(path, slot);
+                let slot = self.for_variable(path, var, None, slot);
                 self.assign(path, var, slot);
             }
             Op::Store { addr, value, .. } => {
                 let ty = self.exprs.ty(value);
                 let slot = self.copy_of(path, value, ty)?;
+                let receiver = Receiver::Memory(self.checked.edge(self.edge).span.start);
+                let slot = self.for_receiver(path, receiver, Some(value), slot);
                 // An initialiser may write to a constant.
                 let is_write = !self.tables.startup.contains(self.edge.index());
                 let address = self.valid_address(path, addr, ty, is_write)?;
@@ -148,7 +156,10 @@ impl Transfer<'_> {
             return Value::unknown(self.supplied_pointers(), data.ty);
         }
         let mut number = Value::any_number(data.ty);
-        number.flags.set(Flags::PROVENANCE, may_be_address);
+        if may_be_address {
+            number.flags |=
+                if self.is_in_installed_call() { Flags::OF_EXPOSED } else { Flags::PROVENANCE };
+        }
         // Not each pointer that the library returns is known to be one.
         if matches!(origin, HavocOrigin::Unmodelled { .. }) && is_wide && !data.ty.signed {
             if is_word && self.supplied_pointers() == Flags::ESCAPED {
@@ -203,6 +214,10 @@ impl Transfer<'_> {
                     Value::range(self.answer(path, pointer, query).wrap(self.checked.var(var).ty));
                 if query == Query::Object && self.is_in_confined_call() {
                     self.give_to_library(path, pointer);
+                }
+                if query == Query::Object && self.is_in_installed_call() {
+                    self.share(&mut path.state, pointer);
+                    self.memory.expose(&path.state[pointer]);
                 }
                 if query == Query::Object {
                     // That number is the address of the object, as `%p` prints it.
@@ -285,6 +300,14 @@ impl Transfer<'_> {
                 if pointer.has_object() && !pointer.is_wild() =>
             {
                 Interval::constant(0)
+            }
+            Query::Accessible { bytes, write: false }
+                if pointer.has_object()
+                    && !pointer.flags.intersects(Flags::WILD | Flags::DANGLING)
+                    && pointer.before >= 0
+                    && self.exprs.as_const(bytes).is_some_and(|it| it <= pointer.room.into()) =>
+            {
+                Interval::constant(1)
             }
             Query::IsUnknown | Query::IsDevice { .. } | Query::SameObject { .. } => Interval::BOOL,
             Query::Object

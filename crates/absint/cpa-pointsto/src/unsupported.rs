@@ -11,7 +11,7 @@ use numeric::Interval;
 
 use crate::classes::{Size, Traits};
 use crate::domain::Path;
-use crate::effects::{Effect, Question, Scope};
+use crate::effects::{Effect, Later, Question, Scope};
 use crate::state::Slot;
 use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
@@ -27,17 +27,26 @@ enum Callee {
 impl Transfer<'_> {
     /// Whether the current edge belongs to a call that keeps to its arguments.
     pub(crate) fn is_in_confined_call(&self) -> bool {
-        self.syntax.confined_calls.contains(&self.checked.edge(self.edge).span)
+        self.syntax.externals.confined_calls.contains(&self.checked.edge(self.edge).span)
     }
 
-    /// The kind of the pointers that the current edge gets from outside the program. Memory of the library counts as
-    /// an escaped object.
+    /// Whether the current edge belongs to a call of an installed library that has no specification.
+    pub(crate) fn is_in_installed_call(&self) -> bool {
+        !self.is_in_model()
+            && self.syntax.externals.installed_calls.contains(&self.checked.edge(self.edge).span)
+    }
+
+    /// The kind of the pointers that the current edge gets from outside the program. Memory of the C library counts as
+    /// an escaped object. Any other installed library knows the exposed objects too.
     pub(crate) fn supplied_pointers(&self) -> Flags {
+        if self.is_in_installed_call() {
+            return Flags::FORGED;
+        }
         let (module, span) = (&self.checked.module, self.memory.spills.span);
         let is_of_library = if self.tables.startup.contains(self.edge.index()) {
             module.library_variables.contains(&span) || self.is_environment()
         } else {
-            self.is_in_confined_call() || self.syntax.own_memory_calls.contains(&span)
+            self.is_in_confined_call() || self.syntax.externals.own_memory_calls.contains(&span)
         };
         if is_of_library { Flags::ESCAPED } else { Flags::FOREIGN }
     }
@@ -97,23 +106,22 @@ impl Transfer<'_> {
         path: &mut Path,
         construct: &Construct,
     ) -> Result<(), Infeasible> {
-        if construct.calls_later() {
-            // Code that is not analysed may run at any time from here on.
-            *self.has_given_up = true;
-            return Err(Infeasible);
-        }
         let callee =
             self.tables.callees.get(&self.edge).map(|&it| self.callee(path, it)).transpose()?;
         if let Construct::Trap(_) = construct {
             return Ok(());
         }
+        if construct.may_interfere() {
+            let effect = if construct.calls_later() { Later::Calls } else { Later::Writes };
+            self.effects.later = self.effects.later.max(effect);
+        }
         let mut released = Traits::ALLOCATED;
         if construct.keeps_to_arguments() {
             released = if construct.releases_no_block() { Traits::LIBRARY } else { Traits::HEAP };
-            if !has_entry(construct) || self.syntax.declares_library_variable {
+            if !has_entry(construct) || self.syntax.externals.declares_library_variable {
                 self.change_library_variables(path);
             }
-        } else if callee == Some(Callee::Library) {
+        } else if callee == Some(Callee::Library) && !construct.calls_later() {
             released = Traits::HEAP;
         } else {
             self.memory.suffer(Damage::of(construct), Use::Unsupported);
@@ -130,13 +138,24 @@ impl Transfer<'_> {
         Ok(())
     }
 
+    /// At a call of `setjmp`, allows for a `longjmp` by code that may run at any time. Anything may have changed by then.
+    pub(crate) fn allow_for_later_jumps(&mut self, path: &mut Path) -> Result<(), Infeasible> {
+        if self.tables.interference.may_jump()
+            && self.checked.module.jump_targets.contains(&self.checked.edge(self.edge).span)
+            && self.has_later(Later::Calls)
+        {
+            self.pass_construct(path, &"a jump at any time".into())?;
+        }
+        Ok(())
+    }
+
     fn change_library_variables(&mut self, path: &mut Path) {
         self.memory.blame(Use::Unsupported);
-        for &object in &self.syntax.library_objects {
+        for &object in &self.syntax.externals.library_objects {
             let targets = self.memory.address(object).targets;
             self.memory.escape(targets);
         }
-        for &var in &self.syntax.library_variables {
+        for &var in &self.syntax.externals.library_variables {
             let slot = path.state.add(Value::unknown(Flags::ESCAPED, self.checked.var(var).ty));
             self.assign(path, var, slot);
         }
@@ -155,6 +174,7 @@ impl Transfer<'_> {
         if pointer.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN)
             || may_be_rom
             || may_be_data && self.tables.may_execute_data
+            || pointer.is_wild() && !self.syntax.externals.installed_calls.is_empty()
             || pointer.is_wild() && self.ask(Question::HasForeignPointers)
         {
             return Ok(Callee::Foreign);

@@ -66,7 +66,7 @@ impl<'a> Decisions<'a> {
         let has_loop_contracts = Mark::IterationStart.points(checked).next().is_some();
         let mut interference = None;
         if obstacles.iter().any(is_start) && !has_loop_contracts {
-            interference = Some(Interference::new(checked)).filter(|known| !known.may_jump());
+            interference = Some(Interference::new(checked));
         }
         let mut decisions = Self {
             has_only_own_inputs: false,
@@ -121,6 +121,12 @@ impl<'a> Decisions<'a> {
         let mut points = check.targets.iter().chain(&check.tests);
         self.obstacles.iter().any(is_start)
             && points.any(|&point| interference.is_concurrent(self.checked.flow.func(point)))
+    }
+
+    /// Whether code that runs at any time may call `longjmp`. Only the floor of abstract interpretation allows for that.
+    pub(crate) fn may_jump_at_any_time(&self) -> bool {
+        self.interference.as_ref().is_some_and(Interference::may_jump)
+            && self.obstacles.iter().any(is_start)
     }
 
     /// Stores `outcome` for each of `checks` and notifies the observer, without settling the checks

@@ -6,14 +6,14 @@ use c_expand::variadic::for_each_pointer;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use c_spec::Fact;
-use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp, Query};
+use cfa::{Behaviour, CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp, Query};
 
-use crate::Caller;
 use crate::aliases::target_of;
 use crate::caller::clobber_errno;
 use crate::entries::has_pointers;
 use crate::mappings::note_changed_pages;
 use crate::undefined::{load_pointers, pointer_offsets};
+use crate::{Caller, behaviours_of};
 
 /// The address-taken functions that `pointer` may point to, each with the run-time condition that
 /// it does. If `count` is given, only functions with that many parameters are considered.
@@ -71,14 +71,14 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
         _ => "",
     };
     // The library and the builtins take functions only from pointers of their types.
-    if !call.is_foreign() && name != "syscall" {
+    if !call.is_foreign() && !behaviours_of(name).contains(Behaviour::MakesAnySystemCall) {
         given.retain(|value| match value {
             Val::Int(_, ty) | Val::Aggregate(_, ty) => leads_to_function(ty, out.records()),
             _ => false,
         });
     }
     if Fact::ChangesPages.holds_for(target_of(name)) {
-        note_changed_pages(out, name, values);
+        note_changed_pages(out, values);
     }
     if Fact::LinksCode.holds_for(name) {
         call = call.interfering();
@@ -114,9 +114,8 @@ fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
     }
 }
 
-/// Asks for the object of each address that an unsupported call may get in an integer, a `va_list` or a structure. So too for
-/// each pointer, since a constant object is not overwritten, but may lead to others.
-fn query_addresses(out: &mut impl Caller, values: &[Val]) {
+/// Asks for the object of each address that a library may get among `values`, also in an integer, a `va_list` or a structure.
+pub(crate) fn query_addresses(out: &mut impl Caller, values: &[Val]) {
     let word = out.machine().size_type();
     for value in values {
         let addresses = match *value {

@@ -198,6 +198,8 @@ pub trait Caller: Emitter + Sized {
     /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
     /// that the argument names; `None` if it names none, or if members are not checked.
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
+    /// Records that all writes of the call through `pointer`, the value of an argument, are checked against that room.
+    fn note_checked_destination(&mut self, arg: ExprRef, pointer: ExprId);
     /// Like [`Self::room_in_member`], for a `pointer` that the library has loaded from the memory or the `va_list` to
     /// which an argument leads.
     fn room_of_loaded_pointer(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;

@@ -18,6 +18,7 @@ use c_sema::types::Type;
 use cfa::{CmpOp, ExprId, NodeId};
 
 use crate::Caller;
+use crate::format::Specification;
 use crate::translations::LastTranslation;
 
 /// The maximum length of a format literal whose copies are recognised at run time. The limit is
@@ -139,19 +140,39 @@ fn jump_by_address(out: &mut impl Caller, pointer: ExprId, targets: &[(&Literal,
     }
 }
 
-/// Jumps to `target` if the string at `pointer` equals a literal, and otherwise continues.
+/// The positions of the conversions `d` and `i` among the `units` of a format. The two mean the same to `printf`.
+fn decimal_conversions(units: &[i128]) -> Vec<usize> {
+    let text = Vec::from_iter(units.iter().map(|&unit| u8::try_from(unit).unwrap_or(b'?')));
+    let (mut rest, mut found) = (&text[..], Vec::new());
+    while let Some(percent) = rest.iter().position(|&it| it == b'%') {
+        rest = &rest[percent + 1..];
+        let Some(Specification { conversion, .. }) = Specification::take(&mut rest) else { break };
+        found.extend(matches!(conversion, b'd' | b'i').then_some(text.len() - rest.len() - 1));
+    }
+    found
+}
+
+/// Jumps to `target` if the string at `pointer` is the same format as a literal, and otherwise continues.
 fn jump_if_copy(out: &mut impl Caller, pointer: ExprId, literal: &Literal, target: NodeId) {
     let length = literal.units.iter().take_while(|&&unit| unit != 0).count();
     if length > MAX_COPIED {
         return;
     }
     let (ty, differs) = (literal.character, out.fresh());
-    for (index, &unit) in (0..).zip(literal.units[..length].iter().chain(&[0])) {
-        let address = out.exprs().displace(pointer, index * i128::from(ty.bits / 8));
+    let decimals = decimal_conversions(&literal.units[..length]);
+    for (index, &unit) in literal.units[..length].iter().chain(&[0]).enumerate() {
+        let address = out.exprs().displace(pointer, index as i128 * i128::from(ty.bits / 8));
         let character = out.read(address, &Type::Int(ty));
         let character = out.words(character)[0];
         out.check(cfa::Check::Initialised(character));
-        let (is_equal, next) = (out.exprs().equals(character, ty.wrap(unit)), out.fresh());
+        let (mut unit, next) = (ty.wrap(unit), out.fresh());
+        if decimals.contains(&index) {
+            let (is_d, otherwise) = (out.exprs().equals(character, b'd'.into()), out.fresh());
+            out.branch(is_d, next, otherwise);
+            out.resume(otherwise);
+            unit = b'i'.into();
+        }
+        let is_equal = out.exprs().equals(character, unit);
         out.branch(is_equal, next, differs);
         out.resume(next);
     }

@@ -8,7 +8,7 @@ use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef};
-use cfa::{BinOp, Construct};
+use cfa::{BinOp, Construct, Query};
 
 use crate::aliases::target_of;
 use crate::preconditions::word_argument;
@@ -62,7 +62,7 @@ pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, value
     if out.exprs().as_truth(is_fixed) != Some(false) {
         let construct = Construct::from("a mapping at a fixed address").interfering();
         out.when(is_fixed, |out| {
-            note_changed_pages(out, call.name, values);
+            note_changed_pages(out, values);
             out.refuse(construct);
         });
     }
@@ -81,13 +81,25 @@ pub fn note_mapped_code(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) 
     }
 }
 
-/// Records that a call of `name` may make the pages at the first pointer among its `values` inaccessible.
-pub(crate) fn note_changed_pages(out: &mut impl Caller, name: &str, values: &[Val]) {
-    let protection = word_argument(out, values, 2).and_then(|it| out.exprs().as_const(it));
-    let keeps_reads =
-        name == "mprotect" && protection.is_some_and(|it| it & i128::from(PROT_READ) != 0);
+/// Records that a call may make the pages at the first pointer among its `values` inaccessible.
+pub(crate) fn note_changed_pages(out: &mut impl Caller, values: &[Val]) {
     let first = values.iter().find(|value| matches!(value, Val::Int(_, Type::Pointer(_))));
     if let Some(&Val::Int(pointer, _)) = first {
-        out.note_protection(pointer, keeps_reads);
+        out.note_protection(pointer, false);
     }
+}
+
+/// Records which pages a call of `mprotect` may make inaccessible. The call stays open unless they lie within one object.
+pub(crate) fn protect_pages(out: &mut impl Caller, values: &[Val]) {
+    let [start, bytes, protection] = [0, 1, 2].map(|at| word_argument(out, values, at));
+    let (Some(start), Some(bytes), true) = (start, bytes, out.checks_reads()) else {
+        return out.refuse(Construct::Trap(cfa::PROTECTION.into()));
+    };
+    let protection = protection.and_then(|it| out.exprs().as_const(it));
+    out.note_protection(start, protection.is_some_and(|it| it & i128::from(PROT_READ) != 0));
+    let is_inside = out.query(Query::Accessible { bytes, write: false }, start);
+    let is_unknown = out.query(Query::IsUnknown, start);
+    let is_outside = out.exprs().not(is_inside);
+    let is_doubtful = out.exprs().or(is_outside, is_unknown);
+    out.when(is_doubtful, |out| out.refuse(Construct::Trap(cfa::PROTECTION.into())));
 }

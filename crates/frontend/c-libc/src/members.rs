@@ -130,6 +130,20 @@ impl Source {
             Source::LoadedThrough(arg) => out.room_of_loaded_pointer(arg, pointer),
         }
     }
+
+    /// The [room](Self::room) against which the caller checks all writes through `pointer`.
+    pub(crate) fn room_for_writes(self, out: &mut impl Caller, pointer: ExprId) -> Option<ExprId> {
+        let room = self.room(out, pointer)?;
+        self.note_writes(out, pointer);
+        Some(room)
+    }
+
+    /// Records that all writes through `pointer` are checked against its room.
+    pub(crate) fn note_writes(self, out: &mut impl Caller, pointer: ExprId) {
+        if let Source::Argument(arg) = self {
+            out.note_checked_destination(arg, pointer);
+        }
+    }
 }
 
 /// A pointer into a member array of characters, or to plain memory in any member array.
@@ -303,7 +317,7 @@ pub(crate) fn check_extent(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     }
     let at = usize::from(matches!(name, "bcopy" | "swab"));
     let pointer = word_argument(out, values, at)?;
-    let room = out.room_in_member(call.args[at], pointer)?;
+    let room = Source::Argument(call.args[at]).room_for_writes(out, pointer)?;
     let bytes = if is_unbounded {
         let size_type = Type::Int(out.machine().size_type());
         out.unmodelled(&format!("length of the output of '{name}'"), &size_type)

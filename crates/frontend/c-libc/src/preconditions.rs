@@ -280,8 +280,12 @@ pub(crate) fn check_range(
     write: bool,
 ) {
     out.check(Check::Access { pointer, bytes, write });
-    if let Some(room) = source.room(out, pointer) {
-        let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+    let (room, fault) = if write {
+        (source.room_for_writes(out, pointer), Fault::OutOfBoundsWrite)
+    } else {
+        (source.room(out, pointer), Fault::OutOfBoundsRead)
+    };
+    if let Some(room) = room {
         check_room(out, room, bytes, fault);
     }
 }

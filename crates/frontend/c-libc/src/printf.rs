@@ -16,8 +16,7 @@ use crate::caller::{clobber_errno, only_if};
 use crate::format::{Count, Size, Specification, literal_format, wide_format};
 use crate::format_cases::{Format, Translations, by_cases};
 use crate::format_checks;
-use crate::members::check_extent;
-use crate::members::check_room;
+use crate::members::{Source, check_extent, check_room};
 use crate::preconditions::word_argument;
 use crate::{Call, Caller, Literal, Usage, check_preconditions, expect_open_stream};
 
@@ -321,7 +320,9 @@ fn print_pieces(
         _ => out.constant(0, size_type.clone()),
     };
     let room = match (name, &to) {
-        ("sprintf" | "vsprintf", &Val::Int(to, _)) => out.room_in_member(call.args[0], to),
+        ("sprintf" | "vsprintf", &Val::Int(to, _)) => {
+            Source::Argument(call.args[0]).room_for_writes(out, to)
+        }
         _ => None,
     };
     let target = Buffer { to, size, is_wide };

@@ -14,7 +14,7 @@ use cfa::{ExprId, Fault, IntTy, NodeId, Op, VarId};
 
 use crate::caller::{any_result, clobber_errno, fail, only_if};
 use crate::format::{Size, is_universal_length, literal_format};
-use crate::members::{check_element, check_room};
+use crate::members::{Source, check_element, check_room};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, check_preconditions, expect_open_stream};
 
@@ -400,7 +400,8 @@ fn store_scanned(
     }
     if let Stored::Text { most, .. } = stored {
         let Target::Memory { arg, address } = to else { return None };
-        let (size, room) = (machine.size_type(), out.room_in_member(arg, address));
+        let (size, room) =
+            (machine.size_type(), Source::Argument(arg).room_for_writes(out, address));
         let most = out.constant(most.map_or(size.max(), i128::from), Type::Int(size));
         let text = Val::Int(address, Type::Pointer(int(8, true).into()));
         let model = if is_input { "__scan_word" } else { "__scan_text" };

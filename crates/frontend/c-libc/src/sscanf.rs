@@ -8,7 +8,7 @@ use cfa::{BinOp, ExprId, Fault, HavocOrigin, MachineModel, NodeId, Op, VarId, pl
 
 use crate::caller::{clobber_errno, fail};
 use crate::format::{Size, literal_format};
-use crate::members::{check_element, check_room};
+use crate::members::{Source, check_element, check_room};
 use crate::{Call, Caller, check_preconditions};
 
 const SKIP_BLANKS: &str = "__skip_blanks_char";
@@ -378,7 +378,9 @@ impl Parser {
             if let Some(to) = to {
                 check_element(out, to.arg, to.address, &target, Fault::OutOfBoundsWrite);
             }
-        } else if let Some(room) = to.and_then(|to| out.room_in_member(to.arg, to.address)) {
+        } else if let Some(room) =
+            to.and_then(|to| Source::Argument(to.arg).room_for_writes(out, to.address))
+        {
             let length = self.distance(out, start);
             let terminator = out.size((kind != Kind::Characters).into());
             let bytes = out.exprs().binary(BinOp::Add, length, terminator);

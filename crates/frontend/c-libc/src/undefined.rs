@@ -13,7 +13,7 @@ use cfa::{
     Check, CmpOp, Construct, ExprId, Fault, HavocOrigin, Options, Query, UndefinedFunctions,
 };
 
-use crate::callbacks::refuse_call;
+use crate::callbacks::{query_addresses, refuse_call};
 use crate::caller::{clobber_errno, fail, over_approximate, unusual_choice};
 use crate::entries::{has_pointers, is_namesake};
 use crate::{Call, Caller, may_be_written, names};
@@ -70,7 +70,11 @@ impl Treatment {
                 };
                 refuse_call(out, construct, values);
             }
-            Self::SkippedInLibrary | Self::Assumed(_) | Self::Installed(_) => clobber_errno(out),
+            Self::Installed(_) => {
+                query_addresses(out, values);
+                clobber_errno(out);
+            }
+            Self::SkippedInLibrary | Self::Assumed(_) => clobber_errno(out),
             Self::Harmless => {}
         }
         treatment

@@ -10,7 +10,7 @@ mmap(address, size, protection, flags, file, offset): returns any;
     when (flags & 16) != 0 { unsupported "a mapping at a fixed address" }
 munmap(address, size): unsupported "the removal of a mapping"
 mremap(address, size, new_size, flags, ...): unsupported "the move of a mapping"
-mprotect(address, size, protection): unsupported "a change of the protection of memory"
+mprotect(address, size, protection): returns -1..0
 msync(address, size, flags): returns -1..0
 mlock, munlock(address, size): returns -1..0
 mlock2(address, size, flags): returns -1..0

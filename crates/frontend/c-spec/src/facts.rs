@@ -72,6 +72,8 @@ facts! {
     /// Has a model that installs a signal handler. Other functions that install one are
     /// unsupported.
     InstallsHandler,
+    /// Gives the library memory that is written only while a signal handler runs.
+    SetsSignalStack,
     /// May change the limits of the process on its resources, such as its stack.
     SetsLimits,
     /// Chooses the size of the stack of a thread.
@@ -86,6 +88,8 @@ facts! {
     CreatesThread,
 
     // Memory
+    /// Changes the protection of a range of pages.
+    ProtectsPages,
     /// May make the pages at its first pointer inaccessible, in the calls that are unsupported.
     ChangesPages,
     /// Can make memory executable.

@@ -163,6 +163,7 @@ pub(crate) fn expand(
     if jumps.is_empty() && targets.is_empty() {
         return None;
     }
+    module.jump_targets = targets.iter().map(|target| module.graph[target.edge].span).collect();
     let int = module.machine.int();
     let mut global = |name, ty| {
         let var = module.temporary(name, ty, Scope::Global);

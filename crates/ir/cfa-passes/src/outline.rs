@@ -38,6 +38,8 @@ impl Loaded {
             pointers: Default::default(),
             records: Default::default(),
             members: Default::default(),
+            member_pointers: Default::default(),
+            jump_targets: Default::default(),
             alignments: Default::default(),
             behaviours: Default::default(),
             library_variables: Default::default(),

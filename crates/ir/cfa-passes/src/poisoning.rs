@@ -2,13 +2,21 @@
 //! Memory that the program makes inaccessible: it poisons bytes for AddressSanitizer, as a pool does
 //! with its free blocks, or protects pages, as by `mprotect`.
 //!
-//! Which bytes are affected is not modelled. So each later access to such an object stays open.
+//! Which bytes are affected is not modelled. So each later access to such an object stays open. So does the call of
+//! `mprotect`, unless its object is a mapping: any other shares its pages with data of the library.
 
-use cfa::{Builder, Check, Construct, FuncId, Module, ObjectOp, Op, Options, VarId};
-use cfa_analysis::memory::Tag;
+use cfa::{
+    AllocKind, Builder, Check, Construct, FuncId, HavocOrigin, IntTy, Module, ObjectOp, Op,
+    Options, VarId,
+};
+use cfa_analysis::memory::{Survey, Tag};
+use rustc_hash::FxHashSet;
 
 use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
+
+/// The alignment in bytes that only the model of `mmap` gives to storage of the library.
+const PAGE: u64 = 4096;
 
 /// Inserts an unsupported construct before each access that may be to an inaccessible object.
 pub(crate) fn refuse_accesses(
@@ -54,12 +62,18 @@ pub(crate) fn refuse_accesses(
     }
     if let Some(var) = last_protected {
         let protected = &provenance.vars[var.index()];
-        // In such a program a mapping is an unknown pointer, whose accesses are open in any case.
+        let mappings = mappings(module, &survey);
+        // An unknown pointer is taken for a mapping, if the program has any.
         let may_be_anywhere = protected.may_be(Tag::Unknown) && !creates_mappings(module);
-        let tags = Vec::from_iter(protected.objects().map(|object| provenance.objects[object].tag));
+        let is_protected = |object: usize| {
+            protected.targets.contains(object)
+                || protected.may_be(Tag::Unknown) && mappings.contains(&object)
+        };
+        let others = protected.objects().filter(|object| !mappings.contains(object));
+        let tags = Vec::from_iter(others.map(|object| provenance.objects[object].tag));
         // Variables of one kind of storage may share a page. A block of the heap is taken to have pages of its own.
         let may_share_page = |object: usize| match provenance.objects[object].tag {
-            Tag::Heap => protected.targets.contains(object),
+            tag if tag == Tag::Heap || mappings.contains(&object) => is_protected(object),
             tag => tags.contains(&tag),
         };
         let affected = accesses.iter().filter(|&&(at, pointer)| {
@@ -68,13 +82,43 @@ pub(crate) fn refuse_accesses(
             } else if is_users(at) {
                 may_be_anywhere || may_access(pointer, &may_share_page)
             } else {
-                may_access(pointer, &|object| protected.targets.contains(object))
+                may_access(pointer, &is_protected)
             }
         });
+        let is_outside_mappings = |&at: &usize| match survey.module.graph.edges[at].op {
+            Op::Assign { var: written, value } if written == var => {
+                may_access(value, &|object| !mappings.contains(&object))
+            }
+            _ => false,
+        };
+        let calls = Vec::from_iter(survey.edges().filter(is_outside_mappings));
         let what = "access to memory whose pages may have been protected or replaced";
         refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
+        refuse_protections(module, &calls);
     }
     Ok(())
+}
+
+/// The abstract objects of the `survey` that the model of `mmap` creates.
+fn mappings(module: &Module, survey: &Survey) -> FxHashSet<usize> {
+    let pages = module.alignments.iter().filter(|&(_, &bytes)| bytes == PAGE);
+    let results = pages.filter_map(|(&at, _)| match module.graph.edges[at].op {
+        Op::Alloc { var, kind: AllocKind::Library | AllocKind::ReadOnly, .. } => Some(var),
+        _ => None,
+    });
+    results.flat_map(|var| survey.provenance().vars[var.index()].objects()).collect()
+}
+
+/// Leaves those calls of `mprotect` open to which the `edges` belong. Any other call that changes pages is unsupported anyway.
+fn refuse_protections(module: &mut Module, edges: &[usize]) {
+    let refusal = Op::Unsupported { construct: Construct::Trap(cfa::PROTECTION.into()) };
+    let calls = module.graph.edges.iter().filter(|edge| edge.op == refusal);
+    let calls = FxHashSet::from_iter(calls.map(|edge| edge.span));
+    for &at in edges {
+        if calls.contains(&module.graph.edges[at].span) {
+            Builder::before(module, at, |code| code.emit(refusal.clone()));
+        }
+    }
 }
 
 fn only_reads(access: &Op) -> bool {
@@ -111,7 +155,14 @@ fn refuse_once_set(
     let is_set = module.read(var);
     for at in edges {
         let refusal = Op::Unsupported { construct: Construct::Trap(what.into()) };
-        Builder::before(module, at, |code| code.when(is_set, |code| code.emit(refusal)));
+        // The access may also succeed, so an analysis that excludes the trap leaves a way past it.
+        let perhaps_trap = |code: &mut Builder<'_>| {
+            let origin =
+                HavocOrigin::Unmodelled { what: format!("whether an {what} traps").into() };
+            let traps = code.havoc(origin, IntTy::INT);
+            code.when(traps, |code| code.emit(refusal));
+        };
+        Builder::before(module, at, |code| code.when(is_set, perhaps_trap));
     }
     start_as_null(module, var);
 }

@@ -20,51 +20,42 @@ const MAX_OWN_INTERVALS: usize = 4;
 /// guards shrink in proportion, down to two intervals.
 const FULL_GUARDS: usize = 2048;
 
-/// Keeps the dead stores that may put an address into the buffer of `fwrite` or the like. No load sees
-/// such an address, but the program may read it back as input, so the store exposes its object.
-pub(crate) fn keep_sent_addresses(module: &Module, partition: &mut Partition) {
-    let mut region_of: FxHashMap<ObjectId, RegionId> = FxHashMap::default();
-    for (&at, regions) in &mut partition.of_edges {
-        if regions.is_empty()
-            && let Op::Store { addr, value, .. } = module.graph.edges[at].op
-            && module.exprs.as_const(value).is_none()
-            && let Some((object, _)) = module.exprs.as_address(addr)
-            && module.objects[object.index()].is_exposed
-        {
-            let region = region_of.entry(object).or_insert_with(|| {
-                partition.regions.push(region_without_loads(vec![object]));
-                RegionId::new(partition.regions.len() - 1)
-            });
-            regions.push(*region);
-        }
-    }
+/// Who may find an address that no load of the program sees.
+#[derive(Clone, Copy)]
+pub(crate) struct Finders {
+    /// Whether `fwrite` or the like may send it from an exposed object, so that it comes back as input.
+    pub(crate) output: bool,
+    /// Whether a library may follow its arguments to it, as into a `struct iovec`.
+    pub(crate) library: bool,
 }
 
-/// Keeps the dead stores that may put an address where an unsupported call finds it, as in a `struct iovec`.
-pub(crate) fn keep_passed_addresses(module: &Module, partition: &mut Partition) {
-    let (word, mut region) = (module.machine.size_type(), None);
-    for (&at, regions) in &mut partition.of_edges {
-        if regions.is_empty()
-            && let Op::Store { value, .. } = module.graph.edges[at].op
-            && module.exprs.ty(value).bits >= word.bits
-            && module.exprs.as_const(value).is_none()
-        {
-            regions.push(*region.get_or_insert_with(|| {
-                let objects = (0..module.objects.len()).map(ObjectId::new).collect();
-                partition.regions.push(Region { others: true, ..region_without_loads(objects) });
+/// Keeps the dead stores that may put an address where one of the `finders` sees it.
+pub(crate) fn keep_stored_addresses(module: &Module, partition: &mut Partition, finders: Finders) {
+    let mut region_of: FxHashMap<Option<ObjectId>, RegionId> = FxHashMap::default();
+    for (&at, regions) in partition.of_edges.iter_mut().filter(|(_, regions)| regions.is_empty()) {
+        let Op::Store { addr, value, .. } = module.graph.edges[at].op else { continue };
+        let is_sent =
+            |&object: &ObjectId| finders.output && module.objects[object.index()].is_exposed;
+        let sent = module.exprs.as_address(addr).map(|(object, _)| object).filter(is_sent);
+        let is_passed =
+            finders.library && module.exprs.ty(value).bits >= module.machine.size_type().bits;
+        if module.exprs.as_const(value).is_none() && (sent.is_some() || is_passed) {
+            regions.push(*region_of.entry(sent).or_insert_with(|| {
+                partition.regions.push(region_without_loads(module, sent));
                 RegionId::new(partition.regions.len() - 1)
             }));
         }
     }
 }
 
-/// A region for the bytes of some `objects` that are never loaded.
-fn region_without_loads(objects: Vec<ObjectId>) -> Region {
+/// A region for the bytes that are never loaded, of one `object` or of all.
+fn region_without_loads(module: &Module, object: Option<ObjectId>) -> Region {
+    let all = || (0..module.objects.len()).map(ObjectId::new).collect();
     Region {
         width: None,
         zeroed: false,
-        objects,
-        others: false,
+        objects: object.map_or_else(all, |object| vec![object]),
+        others: object.is_none(),
         offsets: Offsets::ALL,
         shadow: false,
     }

@@ -9,6 +9,7 @@ use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
 use mem_numbers::Infeasible;
 use mem_values::Flags;
+use numeric::Interval;
 
 use crate::facts::Arenas;
 use crate::state::{State, Value};
@@ -94,6 +95,12 @@ impl State {
             let rounded = self.rounded_down(offset, alignment)?;
             return Some(self.displaced(pointer, rounded.minus(&offset)?));
         }
-        Arenas::aligned_part(self, heap, pointer, alignment)
+        Arenas::aligned_part(self, heap, pointer, alignment).or_else(|| {
+            // Wherever the object lies, the pointer moves by less than the alignment.
+            self.starts_within(index, &pointer.form.shifted(1 - alignment)).then(|| {
+                let distance = self.numbers.any_in(Interval::new(1 - alignment, 0));
+                self.displaced(pointer, distance)
+            })
+        })
     }
 }

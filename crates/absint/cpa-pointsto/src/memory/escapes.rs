@@ -87,6 +87,11 @@ impl Memory {
         self.escapes.shown = Some(known.computed_from(value, &mut self.sets));
     }
 
+    /// Notes that a library defines the variables `targets`, so that all is exposed that the program stores there.
+    pub(crate) fn note_foreign(&mut self, targets: TargetSet) {
+        self.sets.classes(targets).for_each(|class| self.classes[class.index()].is_foreign = true);
+    }
+
     /// Notes that a pointer is used which can only be a plain number.
     pub(crate) fn note_numeric_pointer(&mut self) {
         self.escapes.has_numeric_pointers = true;

@@ -62,7 +62,9 @@ impl Memory {
 
     fn add_class(&mut self, description: Description) -> Class {
         let class = self.sets.add_class(description);
-        self.classes.push(ClassState::default());
+        let is_foreign = description.traits.contains(Traits::DECLARED)
+            && description.contents == Contents::Foreign;
+        self.classes.push(ClassState { is_foreign, ..ClassState::default() });
         if !matches!(description.source, Source::Object(Origin::Allocated(_))) {
             self.declared.insert(description.source, self.sets.start_of(class));
         }

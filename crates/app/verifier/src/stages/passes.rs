@@ -283,7 +283,9 @@ fn read_passes(run: &mut Run<'_>) {
     report_proofs(run, &proved);
     run.interpreted.proved.extend(proved);
 
-    note_dead(run, reachable);
+    if covers_jumps(run, &result) {
+        note_dead(run, reachable);
+    }
 
     let alarm = |check: &&Check| {
         let cause = if matches!(check.kind, CheckKind::Fault(_)) {
@@ -315,6 +317,11 @@ pub(crate) fn adopt_proofs(run: &mut Run<'_>, result: &Arc<PassResult>, checks: 
     run.interpreted.alarms.retain(|id, _| proved.iter().all(|check| check.id != *id));
 }
 
+/// Whether `result` allows for all jumps that may occur.
+fn covers_jumps(run: &Run<'_>, result: &PassResult) -> bool {
+    result.passes == 0 || !run.decisions.may_jump_at_any_time()
+}
+
 /// Notes the proved checks that no execution gets to.
 fn note_dead(run: &mut Run<'_>, reachable: &Reachable) {
     let untested = Vec::from_iter(run.interpreted.proved.iter().filter(|check| {
@@ -331,6 +338,9 @@ fn note_dead(run: &mut Run<'_>, reachable: &Reachable) {
 /// modular pass analyses the functions of threads and handlers for all arguments and all
 /// contents of memory.
 fn note_independent(run: &mut Run<'_>, result: &PassResult, proved: &[&Check]) {
+    if !covers_jumps(run, result) {
+        return;
+    }
     let checked = run.decisions.checked;
     let is_modular = |result: &Arc<PassResult>| {
         result.domain == MemoryDomain::NAME && result.extent == Some(Extent::Modular)

@@ -209,6 +209,14 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     /// as memory that the library writes later or a callback that runs concurrently.
     fn refuse_what_is_not_modelled(&mut self, clause: &Clause) -> Option<()> {
         let (pointer, reason) = match clause {
+            // The library itself has handlers only for threads.
+            Clause::Keeps(Keeping::Writable(_))
+                if Fact::SetsSignalStack.holds_for(self.name)
+                    && !self.links_model(Fact::InstallsHandler)
+                    && !self.links_model(Fact::CreatesThread) =>
+            {
+                return Some(());
+            }
             Clause::Keeps(Keeping::Writable(place)) => {
                 (&place.pointer, "memory that later calls of the library write")
             }

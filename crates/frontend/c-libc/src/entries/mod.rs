@@ -32,7 +32,7 @@ pub use writes::has_pointers;
 
 use c_expand::{Assumption, Val};
 use c_sema::types::{FunctionType, Type};
-use c_spec::{Alias, Clause, Entry, Expr, Keeping, Specifications, State, Structure, Timing};
+use c_spec::{Alias, Clause, Entry, Expr, Fact, Keeping, Specifications, State, Structure, Timing};
 use c_syntax::error::LoadError;
 use cfa::{
     Behaviour, BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options,
@@ -130,6 +130,9 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
         return None;
     }
     prepare_streams(out, call, values);
+    if Fact::ProtectsPages.holds_for(name) {
+        crate::mappings::protect_pages(out, values);
+    }
     let mut expansion = Expansion::new(out, call, entry, values, Extent::Effects);
     if expansion.is_users() {
         expansion.out.rely_on(Assumption::Specified(call.name.into(), entry.position.to_string()));

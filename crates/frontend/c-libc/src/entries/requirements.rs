@@ -215,6 +215,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         let Some(member) = self.member(&place.pointer.operand, start, 8) else { return Some(()) };
         let Range { address, bytes, .. } = self.range(place)?;
         let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        if write {
+            self.source(&place.pointer.operand)?.note_writes(self.out, start);
+        }
         self.when(address.is_present, |this| {
             member.doubt_range(this.out, this.call, bytes, fault);
             Some(())

@@ -141,7 +141,8 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
     IF_USED(shm_open) if (is_shared) return __unknown_pointer("a shared mapping in a program that calls 'shm_open'");
     IF_USED(UNUSUAL_MAPPING) if (__may_share_pages(is_shared && is_writable)) return __unknown_pointer("a shared mapping that writes to a file, beside another mapping of a file");
   }
-  IF_USED(mprotect pkey_mprotect mremap) return __unknown_pointer("a mapping in a program that calls 'mprotect' or 'mremap'");
+  IF_USED(pkey_mprotect mremap) return __unknown_pointer("a mapping in a program that calls 'pkey_mprotect' or 'mremap'");
+  IF_USED(mprotect) if (!is_writable) return __unknown_pointer("a mapping that 'mprotect' may make writable");
   IF_USED(UNUSUAL_MAPPING) if (flags & 0x140100) return __unknown_pointer("a mapping at a given address, of a stack or of huge pages");
   IF_USED(UNUSUAL_MAPPING) if (!is_writable && (is_anonymous || !(protection & 1))) return __unknown_pointer("a mapping that only reserves addresses");
   return start;

@@ -204,6 +204,12 @@ impl Lower<'_> {
                     );
                 }
                 let value = self.convert_implicitly(value, &ty, range);
+                self.note_assigned_bounds(
+                    &target.place,
+                    [left, right],
+                    op.is_none().then_some(value),
+                    range,
+                );
                 let value = self.write(&target, value, range);
                 self.end_atomic(&target, begin, range);
                 value
@@ -218,6 +224,7 @@ impl Lower<'_> {
         let new = self.checked_arithmetic(op, old.clone(), operand, range);
         if let Val::Int(pointer, Type::Pointer(_)) = new {
             self.note_increment(lvalue, &old, pointer);
+            self.note_moved_pointer(lvalue, pointer, range);
         }
         new
     }

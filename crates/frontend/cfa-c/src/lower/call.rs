@@ -438,7 +438,7 @@ impl<'a> Lower<'a> {
             }
             None => {}
         }
-        passed.extend(self.position_arguments(func, args, &lists));
+        passed.extend(self.position_arguments(func, args, &lists, range));
         self.call_site(&name, range);
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));

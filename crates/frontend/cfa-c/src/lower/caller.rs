@@ -57,6 +57,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn write_global(name: &str, value: Option<Val>) = write_global;
         fn end_process(name: &str) = end_process;
         fn refuse_call(call: cfa::Construct, values: &[Val]) = refuse_call;
+        fn note_checked_destination(arg: ExprRef, pointer: ExprId) = note_checked_destination;
         fn note_protection(pointer: cfa::ExprId, keeps_reads: bool) = note_protection;
     }
 

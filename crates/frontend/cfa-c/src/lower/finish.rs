@@ -5,7 +5,7 @@ use std::mem::take;
 use std::sync::Arc;
 
 use c_sema::KeptTypes;
-use cfa::{Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
+use cfa::{Behaviour, Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
 use cfa_passes::{Annotations, Lowered, Sites};
 use rustc_hash::FxHashSet;
 
@@ -52,7 +52,13 @@ impl Lower<'_> {
         let memory = take(&mut self.memory);
         let called = self.calls.iter().map(|(name, ..)| name);
         let names = FxHashSet::from_iter(self.funcs.iter().map(|func| &func.name).chain(called));
-        let behaviours = names.into_iter().map(|name| (name.clone(), c_libc::behaviours_of(name)));
+        let has_other_receivers = self.libc.has_other_receivers
+            || names.iter().any(|name| self.libc.specifications.describes(name));
+        let behaviours = names.into_iter().map(|name| {
+            let known = c_libc::behaviours_of(name);
+            let is_installed = !has_other_receivers && self.libc.installed.contains(&**name);
+            (name.clone(), if is_installed { known.with(Behaviour::IsInstalled) } else { known })
+        });
         let behaviours = behaviours.filter(|(_, known)| !known.is_empty()).collect();
         Module {
             machine: self.machine,
@@ -72,6 +78,8 @@ impl Lower<'_> {
                 .all_records()
                 .collect(),
             members: memory.members,
+            member_pointers: memory.member_pointers,
+            jump_targets: FxHashSet::default(),
             alignments: memory.alignments,
             behaviours,
             library_variables: memory.library_variables,

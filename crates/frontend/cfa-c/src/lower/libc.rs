@@ -40,6 +40,10 @@ pub(super) struct Libc {
     pub(super) static_objects: FxHashMap<(String, (u64, u64)), ExprId>,
     /// The structures that their entries call `volatile`, once they are needed.
     pub(super) volatile_structures: OnceCell<Vec<(Type, String)>>,
+    /// The called functions of installed libraries that have no specification.
+    pub(super) installed: FxHashSet<String>,
+    /// Whether any other function without a body gets arguments, which it may pass on to such a library.
+    pub(super) has_other_receivers: bool,
     /// The temporaries of models that point into the library's own state.
     state_pointers: FxHashSet<VarId>,
     /// The variables of [`Lower::implementation_choice`].
@@ -56,6 +60,8 @@ impl Libc {
             specifications: Rc::clone(&facts.specifications),
             static_objects: FxHashMap::default(),
             volatile_structures: OnceCell::new(),
+            installed: FxHashSet::default(),
+            has_other_receivers: false,
             state_pointers: FxHashSet::default(),
             choices: FxHashMap::default(),
         }

@@ -49,6 +49,8 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     /// See [`cfa::Module::members`].
     pub(super) members: cfa::Members,
+    /// See [`cfa::Module::member_pointers`].
+    pub(super) member_pointers: cfa::MemberPointers,
     /// See [`cfa::Module::library_variables`].
     pub(super) library_variables: FxHashSet<cfa::Span>,
     /// See [`cfa::Module::maps_code`].

@@ -82,7 +82,10 @@ impl<'a> Lower<'a> {
             self.doubt_call(call);
             self.may_take_ownership(call, &promises, values);
         }
+        self.libc.has_other_receivers |=
+            matches!(treatment, Treatment::Assumed(_)) && !values.is_empty();
         if let Treatment::Installed(_) = treatment {
+            self.libc.installed.insert(name.to_owned());
             self.may_use_earlier_arguments(call, values);
             self.may_call_hooks(call);
         }

@@ -298,6 +298,7 @@ fn dynamic_locals(State { module, annotations, results, .. }: &mut State<'_>) ->
         let images = lifetimes::allocate_dynamically(module, &results.escaping_locals);
         stubs::substitute(module, &mut annotations.stubs, &images);
         annotations.substitute(&images);
+        module.member_pointers.substitute(&images);
     }
     Ok(())
 }
@@ -424,14 +425,16 @@ fn placement(State { module, results, .. }: &mut State<'_>) -> PassResult {
 }
 
 fn regions(State { module, sites, results, .. }: &mut State<'_>) -> PassResult {
-    if sites.calls.iter().any(|(name, ..)| module.has_behaviour(name, cfa::Behaviour::SendsBytes)) {
-        regions::keep_sent_addresses(module, &mut results.partition);
-    }
+    let calls =
+        |behaviour| sites.calls.iter().any(|(name, ..)| module.has_behaviour(name, behaviour));
     let keeps_to_arguments =
         |op: &Op| matches!(op, Op::Unsupported { construct } if construct.keeps_to_arguments());
-    if module.graph.edges.iter().any(|edge| keeps_to_arguments(&edge.op)) {
-        regions::keep_passed_addresses(module, &mut results.partition);
-    }
+    let finders = regions::Finders {
+        output: calls(cfa::Behaviour::SendsBytes),
+        library: calls(cfa::Behaviour::IsInstalled)
+            || module.graph.edges.iter().any(|edge| keeps_to_arguments(&edge.op)),
+    };
+    regions::keep_stored_addresses(module, &mut results.partition, finders);
     results.dead_stores = regions::assign(module, &results.partition);
     Ok(())
 }

@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 use c_bounds::{Arrays, Derivation, Derivations, Flows, Reach, is_named_array};
 use c_sema::DeclarationId;
-use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
+use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Receiver, Role, Scope, VarId};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -66,6 +66,7 @@ pub(in crate::lower) struct MemberBounds {
     pub(super) starts: FxHashMap<(usize, ExprRef), [ExprId; 2]>,
     /// The variables that hold the room in an array which the library may be meant to leave.
     pub(super) doubtful_rooms: FxHashSet<VarId>,
+    pub(super) notes: super::member_pointers::Notes,
 }
 
 impl<'a> Lower<'a> {
@@ -139,18 +140,27 @@ impl<'a> Lower<'a> {
         self.checks.members.parameters.insert(func, indices);
     }
 
-    /// The arguments for those parameters in a call with `values`. `args` are their expressions, if they have any.
+    /// The arguments for those parameters in the call at `range` with `values`. `args` are their expressions, if they have any.
     pub(in crate::lower) fn position_arguments(
         &mut self,
         func: FuncId,
         args: &[ExprRef],
         values: &[Val],
+        range: Range,
     ) -> Vec<ExprId> {
         let mut passed = Vec::new();
         for index in self.checks.members.parameters.get(&func).cloned().unwrap_or_default() {
             let ty = self.signatures[func.index()].params[index].clone();
             let Position { offset, size } = match (args.get(index), &values[index]) {
-                (Some(&arg), &Val::Int(value, _)) => self.received_position(arg, value, &ty),
+                (Some(&arg), &Val::Int(value, _)) => {
+                    let derivation = self.derivations().converted(arg, &ty);
+                    self.note_member_pointer(
+                        (Receiver::Parameter(func), None),
+                        (value, derivation),
+                        range,
+                    );
+                    self.received_position(arg, value, &ty)
+                }
                 _ => self.no_position(),
             };
             passed.extend([offset, size]);
@@ -262,10 +272,15 @@ impl<'a> Lower<'a> {
         range: Range,
     ) {
         let (unit, ty) = (self.unit(), &self.unit().declaration(id).ty);
-        let is_step = || matches!(self.derivations().converted(source, ty), Some(Derivation::Held(at)) if unit.resolve(at) == Some(id));
-        let Some((_, ghosts)) = self.bounded_variable(id).filter(|_| !is_step()) else {
+        let Some((_, ghosts)) = self.bounded_variable(id) else {
+            self.note_pointer_for_class(Receiver::Variable(var), (value, source), range);
             return self.store(var, value, range);
         };
+        let derivation = self.derivations().converted(source, ty);
+        self.note_member_pointer((Receiver::Variable(var), None), (value, derivation), range);
+        if matches!(derivation, Some(Derivation::Held(at)) if unit.resolve(at) == Some(id)) {
+            return self.store(var, value, range);
+        }
         self.set_received_position(ghosts.position, source, value, ty);
         self.store(var, value, range);
         self.remember_value(id, range);
@@ -491,6 +506,12 @@ impl<'a> Lower<'a> {
         Position { offset: self.exprs.binary(BinOp::Add, position.offset, distance), ..position }
     }
 
+    /// The derivation of `pointer`, if its guards hold it to each member array that may bound it.
+    pub(super) fn certain_derivation(&self, pointer: ExprRef) -> Option<Derivation> {
+        let derivation = self.derivations().of(pointer).filter(|_| self.checks.members.is_enabled);
+        derivation.filter(|&it| self.arrays(it).is_some_and(|arrays| !arrays.is_doubtful))
+    }
+
     /// The bounds of `address`, if the expression `pointer` that leads to it may be derived from a member array.
     fn bounds_through(&mut self, pointer: ExprRef, address: ExprId) -> Option<Bounds> {
         if !self.checks.members.is_enabled || !self.is_checked(Fault::OutOfBoundsPointer) {
@@ -606,6 +627,16 @@ impl<'a> Lower<'a> {
         } else {
             let cond = if is_doubtful { self.unless_meant(cond, range) } else { cond };
             self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
+            if usage == Use::Write
+                && self.is_checked(usage.fault())
+                && let Some(derivation) = self.certain_derivation(pointer)
+            {
+                self.checks
+                    .members
+                    .notes
+                    .guarded_writes
+                    .insert((self.file, range.0), (address, derivation));
+            }
         }
     }
 

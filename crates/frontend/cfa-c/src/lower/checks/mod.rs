@@ -7,6 +7,7 @@ mod byte_copies;
 mod counts;
 mod lifetimes;
 mod member_bounds;
+mod member_pointers;
 mod pointers;
 mod preconditions;
 mod queries;

@@ -56,6 +56,7 @@ impl<'a> Lower<'a> {
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
+        self.note_argument(arg, pointer, range);
         // The library is also held to an array that is cast to a pointer to a structure.
         let Some(Derivation::Member(array, size)) =
             self.derivations().of(without_casts(self.ast(), arg))
