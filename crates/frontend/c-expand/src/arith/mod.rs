@@ -60,7 +60,9 @@ pub(crate) use integer::exact_arithmetic;
 pub use integer::saturated;
 pub(crate) use operators::unary;
 pub use operators::{arithmetic, convert, extended_constant};
-pub use pointers::{check_alignment, check_array_length, check_index, check_scaling, element};
+pub use pointers::{
+    check_alignment, check_array_length, check_index, check_scaling, element, is_origin,
+};
 pub use real::{if_nearest, narrow_for_predicate, rint};
 pub(crate) use scalar::common_format;
 pub(crate) use scalar::float_arithmetic;

@@ -29,6 +29,13 @@ pub fn element(out: &mut impl Emitter, base: ExprId, index: Val, of: &Type, back
     out.bounded(addr)
 }
 
+/// Whether `value` is the constant `(char *)0`. Old code, such as <obstack.h>, subtracts it to convert a pointer to an
+/// integer, and adds an integer to it to convert that back.
+pub fn is_origin(out: &mut impl Emitter, value: &Val) -> bool {
+    matches!(*value, Val::Int(pointer, Type::Pointer(ref of))
+        if matches!(**of, Type::Int(IntTy { bits: 8, .. })) && out.exprs().as_const(pointer) == Some(0))
+}
+
 /// Pointer addition and subtraction. Returns the operands as `Err` for any other operation.
 pub(crate) fn pointer_arithmetic(
     out: &mut impl Emitter,
@@ -37,7 +44,16 @@ pub(crate) fn pointer_arithmetic(
     right: Val,
 ) -> Result<Val, (Val, Val)> {
     let machine = out.machine();
+    let [from_origin, to_origin] = [&left, &right].map(|value| is_origin(out, value));
     match (op, left, right) {
+        (Binary::Sub, pointer @ Val::Int(_, Type::Pointer(_)), _) if to_origin => {
+            Ok(out.convert(pointer, &Type::Int(IntTy { bits: machine.pointer_bits, signed: true })))
+        }
+        (Binary::Add, Val::Int(_, ty), address @ Val::Int(_, Type::Int(int)))
+            if from_origin && int.bits >= machine.pointer_bits =>
+        {
+            Ok(out.convert(address, &ty))
+        }
         (Binary::Sub, Val::Int(a, Type::Pointer(of)), Val::Int(b, Type::Pointer(_))) => {
             let signed = IntTy { bits: machine.pointer_bits, signed: true };
             let bytes = out.exprs().distance(a, b);

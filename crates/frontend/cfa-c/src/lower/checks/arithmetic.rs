@@ -54,6 +54,8 @@ impl Lower<'_> {
                     let [a, b] = [&left, &right].map(|value| self.promoted(value.clone(), range));
                     c_expand::arith::check_operator(&mut self.emitter(range), op, a, b);
                 }
+                _ if op == Binary::Sub
+                    && c_expand::arith::is_origin(&mut self.emitter(range), &right) => {}
                 (&Val::Int(left, Type::Pointer(_)), &Val::Int(right, Type::Pointer(_))) => {
                     self.check_relation(op, [left, right], range)
                 }
