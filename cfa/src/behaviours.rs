@@ -24,6 +24,8 @@ pub enum Behaviour {
     YieldsOwnMemory,
     /// It belongs to an installed library that can get addresses only through such functions and its own variables.
     IsInstalled,
+    /// It keeps an argument without using it, and later calls may return that.
+    KeepsAddresses,
     /// Its first argument says which system call it makes.
     MakesAnySystemCall,
     /// It releases no block of the heap that the program may know, even if the call is unsupported.

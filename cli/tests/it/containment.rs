@@ -211,6 +211,25 @@ int main(void) {
 }
 
 #[test]
+fn the_library_may_return_an_address_that_it_keeps() {
+    assert_open_lines(
+        "#include <search.h>
+int key, data;
+void *root;
+int compare(const void *a, const void *b) { return 0; }
+int main(void) {
+  int **node = tsearch(&key, &root, compare);
+  ENTRY *entry = hsearch((ENTRY){\"a\", &data}, ENTER); // OPEN
+  key = data = 0;
+  if (node) **node = 9; // OPEN
+  if (entry) *(int *)entry->data = 9; // OPEN
+  counts[key] = 0; // OPEN
+  counts[data] = 0; // OPEN
+}",
+    );
+}
+
+#[test]
 fn alloca_in_a_loop_is_an_allocation() {
     assert_open_lines(
         "int main(void) {

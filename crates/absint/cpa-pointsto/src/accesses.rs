@@ -84,6 +84,9 @@ impl Transfer<'_> {
         }
         let (targets, place) = self.memory.variable(var);
         let mut value = self.fetch(path, &Value::pointer(targets, 0), place);
+        if self.is_in_model() {
+            value.targets = self.memory.sets.unbounded(value.targets);
+        }
         let number = self.syntax.null_pointers.get(&var);
         if value.is_empty() || number.is_some_and(|&it| !path.state.assigned.contains(it)) {
             let initial = if number.is_some() { Value::NULL } else { Value::INDETERMINATE };
@@ -153,9 +156,6 @@ impl Transfer<'_> {
         self.note_concurrent_access(path, pointer, access, false);
         let loaded = self.memory.load(access);
         let mut value = loaded.stored;
-        if self.is_in_model() {
-            value = value.unbounded(&mut self.memory.sets);
-        }
         let Offsets { low, high, .. } = place.offsets;
         let is_written = !pointer.flags.contains(Flags::UNWRITTEN)
             || low == high && pointer.written.cover(low, low + size_of(place.ty));

@@ -72,7 +72,6 @@ impl Transfer<'_> {
             );
         }
         for (place, value) in writes {
-            let value = value.unbounded(&mut self.memory.sets);
             self.write(path, to, place, value);
         }
         self.note_written(path, to, length);

@@ -21,6 +21,8 @@ pub(crate) struct Externals {
     pub(crate) own_memory_calls: FxHashSet<Span>,
     /// The calls of [installed libraries](Behaviour::IsInstalled).
     pub(crate) installed_calls: FxHashSet<Span>,
+    /// The calls that [keep addresses](Behaviour::KeepsAddresses).
+    pub(crate) keeping_calls: FxHashSet<Span>,
     /// The calls whose arguments may not be checked.
     pub(crate) unchecked_calls: FxHashSet<Span>,
     /// For each edge that leads to the [trap](Construct::Trap) of an access: the variable that has the inaccessible
@@ -52,6 +54,7 @@ impl Externals {
             confined_calls: with_assignments(module, constructs(Construct::keeps_to_arguments)),
             own_memory_calls: with_assignments(module, calls(Behaviour::YieldsOwnMemory)),
             installed_calls: with_assignments(module, calls(Behaviour::IsInstalled)),
+            keeping_calls: with_assignments(module, calls(Behaviour::KeepsAddresses)),
             unchecked_calls: unchecked.map(|guard| guard.span).collect(),
             traps: traps(module),
             library_variables: library_variables(checked, tables),

@@ -8,11 +8,9 @@
 //!
 //! A guard ends each execution in which that store leaves `title`. So the target of `text` has the bounds of the array, and
 //! the store changes no other member. [`cfa::MemberPointers`] says where bounds go and where they are checked; any other
-//! operation drops them. A library model gets bounds only for an argument through which all its writes are checked.
+//! operation drops them, so no object holds any. A library model gets bounds only for an argument through which all its writes are checked.
 
-use cfa::{
-    BoundsSource, ExprId, FuncId, Holder, MemberPointer, ObjectOp, Op, Receiver, Scope, VarId,
-};
+use cfa::{BoundsSource, ExprId, FuncId, ObjectOp, Op, Receiver, Scope, VarId};
 use numeric::Interval;
 
 use crate::domain::Path;
@@ -28,19 +26,19 @@ impl Transfer<'_> {
         self.contexts[self.unit].users_call.is_some()
     }
 
-    /// `slot` as the value of `var`. It is computed by the expression `operand`, unless it is loaded.
+    /// `slot`, the value of `operand`, as that of `var`.
     pub(crate) fn for_variable(
         &mut self,
         path: &mut Path,
         var: VarId,
-        operand: Option<ExprId>,
+        operand: ExprId,
         slot: Slot,
     ) -> Slot {
         let data = self.checked.var(var);
         if data.scope != Scope::Global && (data.temporary || self.is_in_model()) {
             return slot;
         }
-        self.for_receiver(path, Receiver::Variable(var), operand, slot)
+        self.for_receiver(path, Receiver::Variable(var), Some(operand), slot)
     }
 
     /// `slot`, the value of `arg`, as one of the arguments `args` of `callee`.
@@ -61,7 +59,7 @@ impl Transfer<'_> {
     }
 
     /// `slot`, with the bounds that the current edge gives to `receiver` with its `operand`.
-    pub(crate) fn for_receiver(
+    fn for_receiver(
         &mut self,
         path: &mut Path,
         receiver: Receiver,
@@ -96,7 +94,7 @@ impl Transfer<'_> {
         }
         let Some((array, reach)) = self.subscript(path, base, place) else { return targets };
         let starts = self.memory.sets.apply(array, Operation::Move(reach.starts));
-        self.memory.sets.apply(targets, Operation::Bound(starts, reach.bytes, Holder::Variable))
+        self.memory.sets.apply(targets, Operation::Bound(starts, reach.bytes))
     }
 
     /// If `base` is an element of an array in several structures, as `&list[i].name[j]` is: the targets of that array, and
@@ -125,23 +123,17 @@ impl Transfer<'_> {
             return targets;
         }
         let (checked, operand) = (self.checked, operand.map(|id| self.tables.unplaced[id.index()]));
-        // A load may write to the variable itself.
-        let is_meant = |it: &&MemberPointer| {
-            Some(it.pointer) == operand
-                || matches!((it.source, receiver), (BoundsSource::Held(_), Receiver::Variable(_)))
-        };
         let mut listed = checked.module.member_pointers.of(checked.edge(self.edge).span, receiver);
-        let operation = match listed.find(is_meant).map(|it| (it.source, it.holder)) {
-            Some((BoundsSource::Held(from), to)) => Operation::Pass(from, to),
-            Some((BoundsSource::Array { start, size }, holder))
+        match listed.find(|it| Some(it.pointer) == operand).map(|it| it.source) {
+            Some(BoundsSource::Variable) => targets,
+            Some(BoundsSource::Array { start, size })
                 if let Ok(size) = Bytes::try_from(size)
                     && let Ok(start) = self.evaluate(path, start) =>
             {
-                Operation::Bound(path.state[start].targets, size, holder)
+                self.memory.sets.apply(targets, Operation::Bound(path.state[start].targets, size))
             }
-            _ => return self.memory.sets.unbounded(targets),
-        };
-        self.memory.sets.apply(targets, operation)
+            _ => self.memory.sets.unbounded(targets),
+        }
     }
 }
 

@@ -523,7 +523,6 @@ impl Memory {
         if !written.is_empty()
             && let Some(copy) = self.field(class, place, window)
         {
-            let written = written.unbounded(&mut self.sets);
             self.write(copy, &written);
         }
     }

@@ -4,7 +4,7 @@
 use cfa::firmware::External;
 use cfa::{
     CheckedModule, Choice, Construct, CopyShape, EdgeId, ExprId, Exprs, Filling, HavocOrigin,
-    IntTy, ObjectOp, Op, Query, Receiver, VarId,
+    IntTy, ObjectOp, Op, Query, VarId,
 };
 use cfa_analysis::slot_of;
 use cpa_core::domain::{Alarms, Unit};
@@ -69,7 +69,7 @@ impl Transfer<'_> {
                     slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
                 }
                 self.keep_provenance(var, &path.state[slot]);
-                let slot = self.for_variable(path, var, Some(value), slot);
+                let slot = self.for_variable(path, var, value, slot);
                 self.assign(path, var, slot);
                 self.allow_for_later_jumps(path)?;
             }
@@ -83,14 +83,12 @@ impl Transfer<'_> {
                 let address = self.valid_address(path, addr, ty, false)?;
                 let slot = self.load(path, address, ty)?;
                 self.note_result(path, slot);
-                let slot = self.for_variable(path, var, None, slot);
                 self.assign(path, var, slot);
             }
             Op::Store { addr, value, .. } => {
                 let ty = self.exprs.ty(value);
                 let slot = self.copy_of(path, value, ty)?;
-                let receiver = Receiver::Memory(self.checked.edge(self.edge).span.start);
-                let slot = self.for_receiver(path, receiver, Some(value), slot);
+                let slot = self.unbounded(path, slot);
                 // An initialiser may write to a constant.
                 let is_write = !self.tables.startup.contains(self.edge.index());
                 let address = self.valid_address(path, addr, ty, is_write)?;
@@ -215,7 +213,9 @@ impl Transfer<'_> {
                 if query == Query::Object && self.is_in_confined_call() {
                     self.give_to_library(path, pointer);
                 }
-                if query == Query::Object && self.is_in_installed_call() {
+                let is_kept = self.is_in_installed_call()
+                    || self.syntax.externals.keeping_calls.contains(&self.memory.spills.span);
+                if query == Query::Object && is_kept {
                     self.share(&mut path.state, pointer);
                     self.memory.expose(&path.state[pointer]);
                 }

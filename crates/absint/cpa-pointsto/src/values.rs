@@ -336,18 +336,12 @@ impl Value {
         self
     }
 
-    /// The same value, without the bounds of member arrays.
-    pub(crate) fn unbounded(self, sets: &mut TargetSets) -> Self {
-        Self { targets: sets.unbounded(self.targets), ..self }
-    }
-
     /// The same value, with its pointers at any offsets in their objects.
     pub(crate) fn anywhere(self, sets: &mut TargetSets) -> Self {
         if self.targets.is_empty() {
             return self;
         }
-        let targets = sets.unbounded(self.targets);
-        let targets = sets.apply(targets, Operation::Move(Offsets::ALL));
+        let targets = sets.apply(self.targets, Operation::Move(Offsets::ALL));
         Self { targets, before: Bytes::MIN, room: Bytes::MIN, written: Words::NONE, ..self }
     }
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use c_spec::{Clause, Fact, Implicit, library};
+use c_spec::{Clause, Fact, Implicit, Keeping, Specifications, library};
 use cfa::{Behaviour, Behaviours, Construct};
 
 use crate::aliases::target_of;
@@ -43,6 +43,14 @@ pub fn behaviours_of(name: &str) -> Behaviours {
         .chain(thread_unsafe)
         .chain(behaviour_of_model(cfa::plain_name(name)))
         .collect()
+}
+
+/// Whether the entry of the function `name` [keeps addresses](Behaviour::KeepsAddresses).
+pub fn keeps_addresses(specifications: &Specifications, name: &str) -> bool {
+    let entry = specifications.entry(name).or_else(|| library::entry(target_of(name)));
+    entry.is_some_and(|it| {
+        it.all_clauses().iter().any(|it| matches!(it, Clause::Keeps(Keeping::Cookie(_))))
+    })
 }
 
 /// What a model or its helper does, apart from the facts about the real function.

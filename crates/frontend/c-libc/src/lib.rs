@@ -97,7 +97,7 @@ use c_expand::Val;
 pub use crate::format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
-pub use behaviours::{behaviours_of, unmodelled_call};
+pub use behaviours::{behaviours_of, keeps_addresses, unmodelled_call};
 pub use c_spec::Fact;
 pub use c_spec::{VERSION as SPECIFICATIONS_VERSION, stated_version};
 pub use c_syntax::{Usage, usages};

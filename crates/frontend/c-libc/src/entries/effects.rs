@@ -334,6 +334,12 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     };
                     if let Some(argument) = self.arguments.get(operand.parameter().0) {
                         may_keep(self.out, self.call, operand.parameter().0, argument);
+                        if let Keeping::Cookie(_) = keeping {
+                            crate::callbacks::query_addresses(
+                                self.out,
+                                std::slice::from_ref(argument),
+                            );
+                        }
                     }
                 }
                 _ => {}

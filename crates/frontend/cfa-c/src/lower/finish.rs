@@ -55,9 +55,14 @@ impl Lower<'_> {
         let has_other_receivers = self.libc.has_other_receivers
             || names.iter().any(|name| self.libc.specifications.describes(name));
         let behaviours = names.into_iter().map(|name| {
-            let known = c_libc::behaviours_of(name);
-            let is_installed = !has_other_receivers && self.libc.installed.contains(&**name);
-            (name.clone(), if is_installed { known.with(Behaviour::IsInstalled) } else { known })
+            let mut known = c_libc::behaviours_of(name);
+            if !has_other_receivers && self.libc.installed.contains(&**name) {
+                known = known.with(Behaviour::IsInstalled);
+            }
+            if c_libc::keeps_addresses(&self.libc.specifications, name) {
+                known = known.with(Behaviour::KeepsAddresses);
+            }
+            (name.clone(), known)
         });
         let behaviours = behaviours.filter(|(_, known)| !known.is_empty()).collect();
         Module {

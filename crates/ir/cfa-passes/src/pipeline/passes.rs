@@ -432,6 +432,7 @@ fn regions(State { module, sites, results, .. }: &mut State<'_>) -> PassResult {
     let finders = regions::Finders {
         output: calls(cfa::Behaviour::SendsBytes),
         library: calls(cfa::Behaviour::IsInstalled)
+            || calls(cfa::Behaviour::KeepsAddresses)
             || module.graph.edges.iter().any(|edge| keeps_to_arguments(&edge.op)),
     };
     regions::keep_stored_addresses(module, &mut results.partition, finders);

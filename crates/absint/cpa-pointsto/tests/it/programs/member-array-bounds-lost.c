@@ -1,4 +1,4 @@
-// A guard knows only the bounds of the pointers that its own holder has got, whatever bytes it reads.
+// A pointer that has the address of a member array need not have its bounds.
 int scanf(const char *, ...);
 struct state { char title[16]; int kind; } punned, assigned, scanned;
 struct { long first; char name[40]; int last; } other;
