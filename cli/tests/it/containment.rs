@@ -128,6 +128,21 @@ int main(void) {
 }
 
 #[test]
+fn a_trap_that_only_the_module_offers_contradicts_no_proof() {
+    let program = "#include <sys/mman.h>
+int main(void) {
+  char *first = mmap(0, 4096, 3, 0x22, -1, 0);
+  char *second = mmap(0, 4096, 3, 0x22, -1, 0);
+  if (first == MAP_FAILED || second == MAP_FAILED) return 1;
+  mprotect(first, 4096, PROT_READ);
+  second[0] = first[0];
+  return second[0];
+}";
+    let text = output(program, &["--self-check"]);
+    assert!(text.contains("Verification result: TRUE"), "{text}");
+}
+
+#[test]
 fn an_address_that_is_rounded_up_stays_in_its_block() {
     assert_open_lines(
         "int main(void) {

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
-use cfa::{Check, CheckedModule, Fault, FuncId, NodeId, ObjectOp, Op};
+use cfa::{Check, CheckedModule, Construct, Fault, FuncId, NodeId, ObjectOp, Op};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
 use itertools::Itertools;
@@ -137,6 +137,9 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), (NodeId, Mismatch)> {
         for _ in 0..STEPS_PER_RUN {
             let node = execution.node();
+            if self.is_excluded_trap(node) {
+                break;
+            }
             let here = |why| (node, why);
             let (comparison, advance) = (self.compare(execution), execution.step());
             // A load whose value is checked at once may already assume that the check holds.
@@ -152,6 +155,16 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
             }
         }
         Ok(())
+    }
+
+    /// Whether a trap follows `node`, and the pass excludes it. The module offers one at each access that its own,
+    /// coarser points-to sets do not exclude.
+    fn is_excluded_trap(&self, node: NodeId) -> bool {
+        let is_trap = |edge: &cfa::Edge| {
+            edge.src == node && matches!(edge.op, Op::Unsupported { construct: Construct::Trap(_) })
+        };
+        !self.claims.findings.reached.contains(node.index())
+            && self.claims.checked.module.graph.edges.iter().any(is_trap)
     }
 
     /// Compares the current state of `execution` with the claims about its location.

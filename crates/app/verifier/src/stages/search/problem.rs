@@ -110,12 +110,17 @@ impl Problem {
 
     /// The targets that an execution may reach although the passes have proved their checks. Of several
     /// uses of a pointer whose object is unknown, only the first need stay open. The guard of a
-    /// reservation fails whenever it is reached, and a proof without memory covers any access.
+    /// reservation fails whenever it is reached, and a proof without memory covers any access. A trap is a choice at each access
+    /// that the coarse points-to sets of the module do not exclude.
     fn reachable_despite_proofs(&self) -> impl Iterator<Item = NodeId> {
         let guards = self.loaded.program().guards.iter();
         let exempt =
             guards.filter(|it| it.fault == cfa::Fault::UnknownPointer || it.fault.is_reservation());
-        exempt.filter_map(|guard| guard.target).chain(unsupported_accesses(self.loaded.program()))
+        let program = self.loaded.program();
+        let traps =
+            program.checked.unsupported.iter().filter(|it| matches!(it.0, cfa::Construct::Trap(_)));
+        let traps = traps.filter_map(|&(_, point, _)| program.locate(point));
+        exempt.filter_map(|guard| guard.target).chain(unsupported_accesses(program)).chain(traps)
     }
 
     /// The error to report if an execution that reaches `target` contradicts a proof.
