@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --32 --steplimit 300M --verbose
-// output: unknown [unknown-pointer] `*page`
+// output: unknown [unsupported] `*page = 2`
 // The second store fails, although the first one does not.
 #include <assert.h>
 #include <fcntl.h>

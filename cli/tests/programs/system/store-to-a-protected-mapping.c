@@ -1,6 +1,7 @@
 // expect: FALSE
 // run: --64 --steplimit 300M
 // output: write to read-only memory in `*page`
+// no-output: both a proof
 // The second store fails, although the first one does not.
 #include <sys/mman.h>
 void seal(char *page) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use algo_absint::{Analyser, FLOOR};
-use cfa::{Category, Fault, MachineModel, Options, Property, Source};
+use cfa::{Category, Construct, Fault, MachineModel, Options, Property, Source};
 use cpa_core::Cx;
 use cpa_core::domain::Passes;
 use cpa_pointsto::PointsTo;
@@ -41,7 +41,14 @@ fn alarms_of(
         .iter()
         .filter(|it| is_wanted(it.fault) && analyser.domain().decides(it.fault));
     let open = guards.filter(|guard| guard.target.is_some_and(|it| alarms.contains_key(&it)));
-    let lines = open.map(|guard| checked.location(guard.span).line).collect();
+    let reachable = analyser.reachable();
+    let traps = checked.unsupported.iter().filter(|(construct, point, _)| {
+        matches!(construct, Construct::Trap(_))
+            && is_wanted(Fault::InvalidPointer)
+            && reachable.reaches(*point)
+    });
+    let spans = open.map(|guard| guard.span).chain(traps.map(|&(.., span)| span));
+    let lines = spans.map(|span| checked.location(span).line).collect();
     analyser.domain().is_valid().then_some(lines)
 }
 

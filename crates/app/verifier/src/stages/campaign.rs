@@ -21,7 +21,7 @@ use cpa_core::{
 };
 use steps::Steps;
 
-use self::attribution::{check_of, is_about_argument, is_exact, is_within};
+use self::attribution::{check_of, is_about_argument, is_exact, is_trap_of, is_within};
 use self::head_start::Paused;
 pub use self::head_start::{EarlyResults, HeadStart};
 use self::worker::{Batch, Focus, Message};
@@ -447,7 +447,11 @@ pub(crate) fn conclude(run: &mut Run<'_>) -> Result<CampaignResults, Error> {
         if is_excluded(run, check, &finding.failure) && is_within_proofs(run, finding) {
             results.contradicted.insert(check.id);
         }
-        if results.contradicted.contains(&check.id) && may_be_hidden(run, check) {
+        let is_open_trap =
+            |other: &Check| is_trap_of(other, &finding.failure) && is_unchecked(other);
+        if results.contradicted.contains(&check.id)
+            && (may_be_hidden(run, check) || checks.iter().any(is_open_trap))
+        {
             results.contradicted.remove(&check.id);
         }
         if results.contradicted.contains(&check.id)

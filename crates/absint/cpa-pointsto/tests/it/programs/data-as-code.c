@@ -5,7 +5,7 @@ int apart, *kept = &apart, table[2];
 int main(void) {
   char *page = malloc(4096);
   if (!page) return 1;
-  mprotect(page, 4096, 1);
+  mprotect(page, 4096, 1); // ALARM
   entries[nondet_int() & 1].test();
   return table[*kept];
 }

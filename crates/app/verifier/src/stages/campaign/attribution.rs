@@ -45,6 +45,12 @@ pub(super) fn is_within(check: &Check, failure: &Failure) -> bool {
     contains(failure.span, check.span) && fit(check, failure.kind) == Some(Fit::SameKind)
 }
 
+/// Whether a check stands for the trap of the failing access, as on a protected page.
+pub(super) fn is_trap_of(check: &Check, failure: &Failure) -> bool {
+    contains(check.span, failure.span)
+        && matches!(check.kind, CheckKind::Unsupported(cfa::Construct::Trap(_)))
+}
+
 /// Whether a failure is a broken requirement on an argument of the library, such as a buffer that is
 /// smaller than its stated size, and not an invalid access that has taken place.
 pub(super) fn is_about_argument(failure: &Failure) -> bool {
