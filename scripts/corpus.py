@@ -83,6 +83,14 @@ def read_set(name, folder):
             for program, entry in manifest.items()]
 
 
+def known_packages():
+    """Returns the source packages that the verifier has been developed or measured with."""
+    listed = [line for line in (MANIFESTS / "known.txt").read_text().splitlines() if line[0] != "#"]
+    pins = [program.entry["package"] for name in SETS if name != "unseen"
+            for program in read_set(name, MANIFESTS)]
+    return {pin.split("=")[0] for pin in listed + pins}
+
+
 def output_of(command, **options):
     """Runs a command. If it fails, the error has the end of its output."""
     process = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -96,9 +104,11 @@ def output_of(command, **options):
 class Archive:
     """The source packages of a Debian mirror; by default, of the one that this machine uses."""
 
-    def __init__(self, folder, mirror=None):
+    def __init__(self, folder, mirror=None, binary_suite=None):
+        """With `binary_suite`, the index also lists the binary packages of that suite."""
         self.folder = folder.resolve() / "apt"
         self.mirror = mirror
+        self.binary_suite = binary_suite
 
     @functools.cached_property
     def apt_options(self):
@@ -109,6 +119,8 @@ class Archive:
         (self.folder / "lists/partial").mkdir(parents=True, exist_ok=True)
         (self.folder / "status").touch()
         lines = [f"deb-src [signed-by={KEYRING}] {mirror} {suite} main\n" for suite in SUITES]
+        if self.binary_suite:
+            lines.append(f"deb [arch=amd64 signed-by={KEYRING}] {mirror} {self.binary_suite} main\n")
         (self.folder / "sources.list").write_text("".join(lines))
         settings = {"Dir::Etc::SourceList": self.folder / "sources.list",
                     "Dir::Etc::SourceParts": "-",
@@ -126,6 +138,12 @@ class Archive:
             if address.endswith("/debian/"):
                 return address
         raise CorpusError("this machine uses no mirror of Debian; name one with --mirror")
+
+    def index(self, suite, kind):
+        """Returns the text of a suite's index; `kind` is `Packages` or `Sources`."""
+        command = ["apt-get", *self.apt_options, "indextargets", "--format", "$(FILENAME)",
+                   f"Codename: {suite}", f"Identifier: {kind}"]
+        return output_of(["/usr/lib/apt/apt-helper", "cat-file", output_of(command).strip()])
 
     def versions(self, package):
         description = output_of(["apt-cache", *self.apt_options, "showsrc", "--only-source", package])
