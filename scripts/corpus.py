@@ -47,7 +47,7 @@ class Program:
     def arguments(self):
         """Returns the flags and the files, as a compiler that runs in `root` takes them."""
         words = []
-        for word in shlex.split(self.entry["arguments"]):
+        for word in shlex.split(self.entry.get("arguments", "")):
             words += sorted(glob.glob(word, root_dir=self.root)) or [word]
         if self.set == "libraries":
             words += [f"-DSIZE={INPUT_BYTES}", str(MANIFESTS / "targets/driver.c")]
@@ -63,6 +63,10 @@ class Program:
         if "sample" in self.entry:
             options += ["--sample", self.entry["sample"]]
         return options + self.arguments()
+
+    def reverting_script(self):
+        """Returns the shell commands that remove the fix of a known bug."""
+        return self.entry.get("revert", f"patch -R -p1 < debian/patches/{self.entry['patch']}")
 
     @property
     def stamp(self):
@@ -180,8 +184,8 @@ def fetch(program, archive):
         shutil.rmtree(program.root, ignore_errors=True)
         unpack(program, Path(downloads))
     scripts = [program.entry.get("prepare", "")]
-    if patch := program.entry.get("patch"):
-        scripts.insert(0, program.entry.get("revert", f"patch -R -p1 < debian/patches/{patch}"))
+    if "patch" in program.entry:
+        scripts.insert(0, program.reverting_script())
     environment = {**os.environ, "FIGURES": str(MANIFESTS)}
     output_of(["sh", "-ec", "\n".join(scripts)], cwd=program.root, env=environment)
     program.stamp.write_text(program.recipe())
