@@ -59,7 +59,7 @@ void obstack_free(void *obstack, void *object) {
   __over_approximate("result of a function of <obstack.h>");
   IF_USED(_obstack_begin_1) if (pool->has_argument) __interfering("an obstack whose allocator takes a further argument");
   for (char **chunk = pool->chunk, **previous; chunk; chunk = previous) {
-    if (object && (char *)chunk < (char *)object && (char *)object <= chunk[0]) {
+    if (object && (size_t)chunk < (size_t)object && (size_t)object <= (size_t)chunk[0]) {
       pool->chunk = chunk;
       pool->limit = chunk[0];
       pool->object = pool->next = object;

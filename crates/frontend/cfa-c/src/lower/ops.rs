@@ -30,9 +30,14 @@ impl<'a> Lower<'a> {
             value = if matches!(op, Binary::And | Binary::Or) {
                 self.logical(op == Binary::And, value, right, range)
             } else {
+                let is_range_test = op.is_comparison() && self.is_bound_of_chunk(right);
                 let mut pending = [value];
-                let right = self.sequence(begin, &mut pending, right, range);
-                let [left] = pending;
+                let mut right = self.sequence(begin, &mut pending, right, range);
+                let [mut left] = pending;
+                if is_range_test {
+                    let address = Type::Int(self.machine.size_type());
+                    [left, right] = [left, right].map(|it| self.convert(it, &address, range));
+                }
                 if let Some(length) = length {
                     self.check_array_sum(
                         &left,
@@ -45,6 +50,21 @@ impl<'a> Lower<'a> {
             };
         }
         value
+    }
+
+    /// Whether `at` is a member of a `struct obstack` that is cast to `void *`. The macro `obstack_free` tests in this way
+    /// whether a pointer lies in the current chunk. That compares addresses, and is meant for pointers into other chunks too.
+    fn is_bound_of_chunk(&self, at: ExprRef) -> bool {
+        let unit = self.unit();
+        if let Expr::Cast(_, member) = *self.ast().expr(at)
+            && let Expr::Member { object, arrow: true, .. } = *self.ast().expr(member)
+            && let Type::Pointer(pointee) = unit.type_of(object)
+            && let Type::Record(record) = *pointee
+        {
+            return unit.records()[record].tag.as_deref() == Some("obstack")
+                && matches!(unit.type_of(at), Type::Pointer(to) if *to == Type::Void);
+        }
+        false
     }
 
     /// An arithmetic, bit, shift or comparison operator, without its checks.
