@@ -63,7 +63,7 @@ impl Construct {
     }
 
     /// Whether the construct [interferes](Self::may_interfere) only by writing memory that the call was given, as
-    /// `fmemopen` and `sigaltstack` do.
+    /// `fmemopen` does.
     pub fn only_writes_later(&self) -> bool {
         self.has_behaviour(Behaviour::WritesLater)
     }

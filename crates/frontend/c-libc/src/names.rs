@@ -112,6 +112,9 @@ pub(crate) const INSPECT_LOCK: &str = "__inspect_lock";
 /// The model of a wait that no thread ends.
 pub(crate) const SLEEP_FOREVER: &str = "__sleep_forever";
 
+/// The model that records the object on which signal handlers may run.
+pub(crate) const NOTE_SIGNAL_STACK: &str = "__note_signal_stack";
+
 /// The model that records a lower bound on the time that has passed during a sleep.
 pub(crate) const NOTE_SLEEP: &str = "__note_sleep";
 

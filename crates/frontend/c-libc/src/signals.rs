@@ -25,6 +25,9 @@ pub(crate) fn adapt<'t>(
     if has_mask && machine.has_glibc() && mentions(asts, Fact::SavesSignalMask.functions()) {
         needed.extend([names::SAVE_SIGNAL_MASK, names::RESTORE_SIGNAL_MASK]);
     }
+    if linked.contains_key("__run_handler") && mentions(asts, Fact::SetsSignalStack.functions()) {
+        needed.push(names::NOTE_SIGNAL_STACK);
+    }
     // Only a signal that the program sends can be pending. Without one, a handler that changes the
     // mask need not look recursive.
     if !sends {

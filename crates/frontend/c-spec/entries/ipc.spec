@@ -55,7 +55,8 @@ semctl(set, number, command, ... argument): returns -1..;
 shmget(key, size, flags): returns -1..
 shmat(id, address, flags): returns any;
     when address != 0 { unsupported "a mapping at a fixed address" }
-shmdt(address): unsupported "the removal of a mapping"
+# It removes only what `shmat` has mapped, and each access to that stays open.
+shmdt(address): returns -1..0
 
 # Message queues. O_CREAT is 64 and SIGEV_THREAD is 2.
 mq_open(name, flags, ...): reads string name; returns -1..; changes descriptors;

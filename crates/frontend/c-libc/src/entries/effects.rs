@@ -4,15 +4,15 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
-use c_spec::{Clause, Expr, Fact, Implicit, Keeping, Resource, State, Timing, Value};
-use cfa::{AllocKind, CmpOp, ExprId, Fault, IntTy, ObjectOp, Op};
+use c_spec::{Clause, Expr, Fact, Implicit, Keeping, Pointer, Resource, State, Timing, Value};
+use cfa::{AllocKind, CmpOp, ExprId, Fault, IntTy, ObjectOp, Op, Query};
 
 use super::operands::{Address, Scalar};
 use super::values::Subject;
 use super::writes::Written;
 use super::{Expansion, LaterEffect};
 use crate::callbacks::call_through;
-use crate::caller::clobber_errno;
+use crate::caller::{clobber_errno, fail};
 use crate::{Caller, Usage, may_end_process, may_keep, names};
 
 impl<'e, C: Caller> Expansion<'e, '_, C> {
@@ -129,6 +129,19 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         fact.functions().iter().any(|model| self.out.is_linked(model))
     }
 
+    /// Tells the models of signals that handlers may overwrite the object at `stack`. Whether they fit there is unchecked.
+    fn note_signal_stack(&mut self, stack: &Pointer) -> Option<()> {
+        if self.links_model(Fact::InstallsHandler) {
+            fail(self.out, Fault::UncheckedCall);
+            let pointer = self.address(stack)?.start;
+            let offset = self.out.query(Query::Offset, pointer);
+            let start = self.out.exprs().offset(pointer, offset, -1);
+            let start = Val::Int(start, Type::Pointer(Type::Void.into()));
+            self.out.call_model(names::NOTE_SIGNAL_STACK, vec![start]);
+        }
+        Some(())
+    }
+
     /// Tells the models of the clocks that time has passed.
     fn note_sleep(&mut self, nanoseconds: &Expr) -> Option<()> {
         if self.out.is_linked(names::NOTE_SLEEP) {
@@ -210,12 +223,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     fn refuse_what_is_not_modelled(&mut self, clause: &Clause) -> Option<()> {
         let (pointer, reason) = match clause {
             // The library itself has handlers only for threads.
-            Clause::Keeps(Keeping::Writable(_))
+            Clause::Keeps(Keeping::Writable(place))
                 if Fact::SetsSignalStack.holds_for(self.name)
-                    && !self.links_model(Fact::InstallsHandler)
                     && !self.links_model(Fact::CreatesThread) =>
             {
-                return Some(());
+                return self.note_signal_stack(&place.pointer);
             }
             Clause::Keeps(Keeping::Writable(place)) => {
                 (&place.pointer, "memory that later calls of the library write")

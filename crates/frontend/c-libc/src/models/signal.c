@@ -227,6 +227,23 @@ static void __call_detailed(void *handler, int number) {
 
 static int __has_handler(int number) { return *__plain_handler(number) || *__detailed_handler(number); }
 
+// The start of the object that holds the alternate stack, or a null pointer.
+static void **__signal_stack(void) {
+  static void *start;
+  return &start;
+}
+
+// The lowering calls this at `sigaltstack`, which leaves the old stack in place if it fails.
+void __note_signal_stack(void *start) {
+  if (!*__signal_stack() || __unmodelled_bool()) *__signal_stack() = start;
+}
+
+// A handler with SA_ONSTACK among its flags has its frames on the alternate stack.
+static void __use_signal_stack(unsigned flags) {
+  void *start = *__signal_stack();
+  if (start && flags & 0x08000000) __change_object(start);
+}
+
 // Called in pairs, of which the second call undoes the first. So a loop with a contract may run a handler.
 static void __mask_for_handler(unsigned long long mask) { *__blocked_signals() = mask; }
 
@@ -241,10 +258,12 @@ static void __run_handler(int number, unsigned long long mask) {
   if (*__handled_signals() & *__nesting_signals()) __admit_signals();
   else __hold_signals();
   if (flags & 0x80000000) *__plain_handler(number) = 0, *__detailed_handler(number) = 0;
+  IF_USED(SetsSignalStack) __use_signal_stack(flags);
   __end_atomic();
   if (plain) ((void (*)(int))plain)(number);
   else if (detailed) __call_detailed(detailed, number);
   __hold_signals();
+  IF_USED(SetsSignalStack) __use_signal_stack(flags);
   __mask_for_handler(blocked);
 }
 
