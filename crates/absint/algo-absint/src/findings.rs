@@ -108,6 +108,15 @@ impl Raised {
     }
 }
 
+/// Whether `op` checks a constant number of bytes of a declared object that has fewer. A domain may go on after that.
+fn exceeds_declared_object(module: &Module, op: &Op) -> bool {
+    let Some(&ObjectOp::Check(Check::Access { pointer, bytes, .. })) = op.as_object() else {
+        return false;
+    };
+    let access = module.exprs.as_address(pointer).zip(module.exprs.as_const(bytes));
+    access.is_some_and(|((object, _), bytes)| bytes > module.objects[object.index()].size.into())
+}
+
 /// The values at the check on the edge `guarded`, as a phrase.
 fn describe(known: Known, checked: &CheckedModule, guarded: EdgeId) -> String {
     let module = &checked.module;
@@ -485,7 +494,9 @@ impl Findings {
                     }) => {}
                 Some(raised) => {
                     let mut alarm = raised.alarm(ir, guard.edge);
-                    let passes = self.reached.contains(ir.edge(guard.edge).dst.index());
+                    let edge = ir.edge(guard.edge);
+                    let passes = self.reached.contains(edge.dst.index())
+                        && !exceeds_declared_object(module, &edge.op);
                     // An access to a device goes round its guard.
                     let may_go_round = !module.device_memory.is_empty()
                         && matches!(guard.fault, Fault::NullDereference | Fault::InvalidPointer);

@@ -284,6 +284,15 @@ impl State {
             && (data.targets.is_empty() || !self.is_inside(heap, object, offset, bytes))
     }
 
+    /// Whether `bytes` is a constant, and more than any object has to which `pointer` may point.
+    fn exceeds_each_target(&self, heap: &mut Heap, pointer: &Value, bytes: &Form) -> bool {
+        let (Some(object), Some(bytes)) = (pointer.object, bytes.as_constant()) else {
+            return false;
+        };
+        let targets = Arc::clone(heap.sets.get(self.object(object).targets));
+        !targets.is_empty() && targets.iter().all(|it| heap.size(it.class).high < bytes)
+    }
+
     /// The cause to report for an access that may be out of bounds, which says whether a bound
     /// seems to be slightly off. A bound does not seem so if the object's size is unknown, or if
     /// the bound comes from an earlier alarm, as in most scans.
@@ -430,7 +439,13 @@ impl State {
                 let (pointer, bytes) =
                     (self.evaluate(heap, pointer)?, self.exact_value(heap, bytes)?);
                 Unions::before_block(&mut self, heap, &pointer);
-                self.check_access(heap, pointer, bytes, write, alarms)?;
+                if heap.detail <= Detail::Full && self.exceeds_each_target(heap, &pointer, &bytes) {
+                    // A call such as `fgets` may use less than its limit, so the code after it gets proofs too.
+                    // The more detailed passes end here, which shows that the check always fails.
+                    _ = self.clone().check_access(heap, pointer, bytes, write, alarms);
+                } else {
+                    self.check_access(heap, pointer, bytes, write, alarms)?;
+                }
             }
             Check::Disjoint { pointers, bytes } => {
                 self.check_overlap(heap, pointers, bytes, alarms)?
