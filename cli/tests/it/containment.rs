@@ -69,6 +69,38 @@ int main(void) {
 }
 
 #[test]
+fn a_handler_changes_only_the_alternate_stack() {
+    assert_open_lines(
+        "#include <signal.h>
+static unsigned char spare[65536], apart;
+static void handle(int number) {}
+int main(void) {
+  stack_t stack = {.ss_sp = spare + 16, .ss_size = sizeof spare - 16};
+  struct sigaction action = {.sa_handler = handle, .sa_flags = SA_ONSTACK};
+  sigaltstack(&stack, 0); // OPEN
+  sigaction(SIGINT, &action, 0);
+  spare[65000] = apart = 0;
+  count();
+  counts[apart] = 0;
+  return counts[spare[65000]]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn the_removal_of_shared_memory_concerns_only_its_accesses() {
+    assert_open_lines(
+        "#include <sys/shm.h>
+int main(void) {
+  char *shared = shmat(1, 0, 0);
+  shmdt(shared);
+  count();
+  return *shared; // OPEN
+}",
+    );
+}
+
+#[test]
 fn code_that_may_run_at_any_time_changes_only_what_it_reaches() {
     assert_open_lines(
         "#define _GNU_SOURCE
@@ -226,6 +258,24 @@ int main(void) {
 }
 
 #[test]
+fn a_release_back_to_an_earlier_chunk_ends_the_later_ones() {
+    let program = "#include <obstack.h>
+#include <stdlib.h>
+#define obstack_chunk_alloc malloc
+#define obstack_chunk_free free
+int main(void) {
+  struct obstack pool;
+  obstack_init(&pool);
+  char *early = obstack_alloc(&pool, 8);
+  char *late = obstack_alloc(&pool, 80000);
+  obstack_free(&pool, early);
+  late[0] = 1;
+}";
+    let text = output(program, &["--verbose"]);
+    assert!(text.contains("p.c:11:3: unknown [use-after-free]"), "{text}");
+}
+
+#[test]
 fn the_library_may_return_an_address_that_it_keeps() {
     assert_open_lines(
         "#include <search.h>
@@ -241,6 +291,27 @@ int main(void) {
   counts[key] = 0; // OPEN
   counts[data] = 0; // OPEN
 }",
+    );
+}
+
+#[test]
+fn a_call_through_a_long_table_reaches_each_function_and_no_other() {
+    let functions =
+        String::from_iter((0..40).map(|n| format!("void f{n}(void) {{ last = {n}; }} ")));
+    let table = String::from_iter((0..40).map(|n| format!("f{n}, ")));
+    let program = |last: &str| {
+        format!(
+            "int last, sizes[40], apart; {functions} void (*table[])(void) = {{{table}{last}}};
+int main(void) {{
+  table[(unsigned)getchar() % (sizeof table / sizeof *table)]();
+  sizes[last] = sizes[apart];
+  sizes[last + 1] = 0; // OPEN
+}}"
+        )
+    };
+    assert_open_lines(&program(""));
+    assert_open_lines(
+        &program("(void (*)(void))&apart").replace("*table)]();", "*table)](); // OPEN"),
     );
 }
 
@@ -358,6 +429,22 @@ int main(void) {
   count();
 }",
     );
+}
+
+#[test]
+fn proofs_with_relations_follow_a_limit_that_is_always_too_large() {
+    let program = "#include <stdio.h>
+#include <stdlib.h>
+int main(void) {
+  char line[64];
+  fgets(line, 200, stdin);
+  int length = getchar() & 127;
+  char *block = malloc(length + 1);
+  if (block) block[length] = 0;
+}";
+    let text = output(program, &["--verbose"]);
+    assert!(text.contains("p.c:8:14: proved [out-of-bounds-write]"), "{text}");
+    assert!(text.contains("a check fails whenever it is reached"), "{text}");
 }
 
 #[test]

@@ -259,7 +259,7 @@ impl Transfer<'_> {
     }
 
     /// The one address that `value` stands for, if it is that precise.
-    fn only_target(&self, value: &Value) -> Option<Target> {
+    pub(crate) fn only_target(&self, value: &Value) -> Option<Target> {
         let [target] = self.memory.sets.get(value.targets)[..] else { return None };
         let is_exact = value.has_object() && !value.is_wild() && target.offsets.is_constant();
         self.memory.sets.only_object(value.targets).filter(|_| is_exact).map(|_| target)

@@ -203,7 +203,7 @@ impl Domain for PointsTo {
             Err(_) => &[],
         };
         for (mut path, &truth) in std::iter::repeat_n(path, outcomes.len()).zip(outcomes) {
-            if transfer.assume(&mut path, cond, truth).is_ok() {
+            if transfer.take_side(&mut path, sides[usize::from(truth)], cond, truth).is_ok() {
                 next[usize::from(truth)].push(path);
             }
         }

@@ -8,7 +8,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
-use cfa::{EdgeId, FuncId, NodeId};
+use cfa::{EdgeId, FuncId, NodeId, VarId};
 use cpa_core::domain::{Readers, Schedule, Unit};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
@@ -346,6 +346,32 @@ impl Effects {
             Question::HasEscaped(targets) => {
                 memory.sets.classes(targets).any(|class| memory.has_escaped(class))
             }
+        }
+    }
+
+    /// A function that gives those of the global `variables` for which the answer to [`Question::Writes`] in a scope is yes.
+    /// It takes time in proportion to that scope's writes.
+    pub(crate) fn writes_among<'e>(
+        &'e self,
+        variables: &[VarId],
+        memory: &mut Memory,
+    ) -> impl Fn(Scope) -> FxHashSet<VarId> + use<'e> {
+        let (mut escaped, mut by_bit) = (Vec::new(), FxHashMap::<usize, Vec<VarId>>::default());
+        for &var in variables {
+            let (targets, place) = memory.variable(var);
+            escaped.extend(self.answer(Question::HasEscaped(targets), memory).then_some(var));
+            let access = memory.access(targets, place);
+            for &bit in memory.fields_over(access).filter_map(|it| self.bits.get(&it)) {
+                by_bit.entry(bit).or_default().push(var);
+            }
+        }
+        move |scope| {
+            let Some(summary) = self.summaries.get(&scope) else { return FxHashSet::default() };
+            let named = summary.written.ones().filter_map(|bit| by_bit.get(&bit));
+            let written = named.chain(summary.writes_wildly.then_some(&escaped)).flatten();
+            let written = FxHashSet::from_iter(written.copied());
+            steps::charge(POINTS_TO_TARGET_COST, 1 + written.len());
+            written
         }
     }
 

@@ -7,7 +7,7 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::domain::{Path, PointsTo};
-use crate::effects::{Effect, Question, Scope};
+use crate::effects::{Effect, Scope};
 use crate::memory::Memory;
 use crate::offsets::Bytes;
 use crate::state::Slot;
@@ -115,13 +115,12 @@ impl PointsTo {
                 }
             }
         }
+        let writes = self.effects.writes_among(globals, &mut self.memory);
+        let jump = self.syntax.jump.filter(|var| globals.contains(var));
         let written_by = |func| {
-            let is_written = |var: &VarId| {
-                let (targets, place) = self.memory.variable(*var);
-                let question = Question::Writes(Scope::Function(func), targets, place);
-                Some(*var) == self.syntax.jump || self.effects.answer(question, &mut self.memory)
-            };
-            (func, globals.iter().copied().filter(is_written).collect())
+            let mut written = writes(Scope::Function(func));
+            written.extend(jump);
+            (func, written)
         };
         funcs.into_iter().map(written_by).collect()
     }

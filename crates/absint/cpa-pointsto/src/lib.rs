@@ -50,6 +50,7 @@ mod classes;
 mod concurrency;
 mod conditions;
 mod contexts;
+mod dispatch;
 mod domain;
 mod effects;
 mod estimates;

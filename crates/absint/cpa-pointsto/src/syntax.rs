@@ -2,11 +2,12 @@
 //! The variables that the analysis treats specially, found from the text of the module.
 
 use cfa::threads::Primitive;
-use cfa::{CheckedModule, FuncId, Module, ObjectOp, Op, Scope, VarId};
+use cfa::{CheckedModule, EdgeId, FuncId, Module, ObjectOp, Op, Scope, VarId};
 use fixedbitset::FixedBitSet;
 use mem_tables::Tables;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::dispatch::{FailedTest, failed_tests};
 use crate::externals::Externals;
 use crate::state::Globals;
 
@@ -25,6 +26,7 @@ pub(crate) struct Syntax {
     /// The temporaries whose computed values are replaced by unmodelled ones, as those are that depend on where objects lie.
     pub(crate) replaced: FxHashSet<VarId>,
     pub(crate) externals: Externals,
+    pub(crate) failed_tests: FxHashMap<EdgeId, FailedTest>,
 }
 
 impl Syntax {
@@ -67,6 +69,7 @@ impl Syntax {
             spawning: spawning.into_iter().map(FuncId::index).collect(),
             replaced: replaced(module),
             externals: Externals::new(checked, tables),
+            failed_tests: failed_tests(module),
             jump,
             in_handlers,
             null_pointers: pointers.zip(0..Globals::CAPACITY).collect(),
