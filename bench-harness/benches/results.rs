@@ -12,7 +12,7 @@ use bench_harness::table::{Rows, Style, table};
 use bench_harness::{
     Answer, Matrix, Metric, Patterns, Record, ResultFile, Status, Verdict, compare, html,
 };
-use criterion::{BenchmarkId, Criterion, Throughput};
+use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 
 /// Synthetic results of one configuration.
 fn records(tasks: usize, seed: usize) -> Vec<Record> {
@@ -77,16 +77,16 @@ fn main() {
         group.bench_function(BenchmarkId::new("comparison", tasks), |bench| {
             bench.iter(|| black_box(compare::compare(&old, &new).report(&new)));
         });
-        let sources = [source("old", old), source("new", new)];
+        let sources = vec![source("old", old), source("new", new)];
         group.bench_function(BenchmarkId::new("matrix", tasks), |bench| {
-            bench.iter(|| black_box(Matrix::new(&sources)))
+            bench.iter_batched(|| sources.clone(), Matrix::new, BatchSize::LargeInput)
         });
-        let matrix = Matrix::new(&sources);
+        let matrix = Matrix::new(sources);
         group.bench_function(BenchmarkId::new("table", tasks), |bench| {
             bench.iter(|| black_box(table(&matrix, Style::Thesis, Rows::All, &Metric::Cpu)));
         });
         group.bench_function(BenchmarkId::new("page", tasks), |bench| {
-            bench.iter(|| black_box(html::page(&matrix, &sources, "bench")));
+            bench.iter(|| black_box(html::page(&matrix, "bench")));
         });
     }
     for lines in [100, 100_000] {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A self-contained HTML report with table, summary, plots and logs.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
@@ -10,12 +11,14 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 use plain_text::{decode, readable, to_path, xml_characters};
 use quick_xml::escape::escape;
+use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::answer::Verdict;
 use crate::logs::is_log;
-use crate::matrix::{Column, Matrix};
+use crate::matrix::{Column, Matrix, Row};
 use crate::plot;
-use crate::result::{Record, ResultFile};
+use crate::result::{Record, Status};
 
 /// Only this many trailing bytes of each log are embedded.
 const MAX_LOG_BYTES: u64 = 16_000;
@@ -27,28 +30,7 @@ const MAX_TOTAL_LOG_BYTES: usize = 40_000_000;
 /// # Errors
 ///
 /// Fails if a plot cannot be rendered.
-pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<String> {
-    let mut logs = Logs::default();
-    let rows = matrix.rows.iter().map(|row| {
-        let cells = row.cells.iter().zip(&matrix.columns).map(|(record, column)| {
-            let (record, folder) = (record.as_ref()?, &sources[column.source].folder);
-            Some(cell(
-                record,
-                record.log.as_ref().and_then(|log| logs.add(&folder.join(to_path(log)))),
-            ))
-        });
-        json!({
-            "task": row.task, "category": row.category, "property": row.property,
-            "expected": row.expected, "cells": cells.collect_vec(),
-        })
-    });
-    let rows = rows.collect_vec();
-    let columns = matrix.columns.iter().map(|Column { label, first: r, .. }| { json!({ "label": label, "tool": r.tool, "options": r.options, "timelimit": r.timelimit_s }) });
-    let data = json!({
-        "columns": columns.collect_vec(), "rows": rows, "statistics": matrix.statistics(),
-        "logs": logs.texts.iter().collect_vec(),
-        "properties": matrix.rows.iter().unique_by(|row| &row.property).count(),
-    });
+pub fn page(matrix: &Matrix, title: &str) -> Result<String> {
     let mut plots = String::new();
     for chart in plot::for_page(matrix) {
         let (name, svg) = (escape(&chart.title), chart.svg()?);
@@ -61,18 +43,80 @@ pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<Stri
         script = include_str!("page/page.js"),
         plots = plots,
         // Escaping `<` keeps the data from closing its script element.
-        data = data.to_string().replace('<', "\\u003c"),
+        data = data(matrix)?.replace('<', "\\u003c"),
     );
     Ok(xml_characters(&page).into_owned())
 }
 
-fn cell(record: &Record, log: Option<usize>) -> Value {
-    let mut cell = json!({
-        "s": record.status, "v": record.verdict, "c": record.cpu_s, "w": record.wall_s,
-        "m": record.memory_bytes, "r": record.reason, "n": record.statistics, "l": log,
-    });
-    cell.as_object_mut().expect("built above").retain(|key, value| key == "v" || !value.is_null());
-    cell
+/// What the script of the page gets.
+#[derive(Serialize)]
+struct Data<'m> {
+    columns: Vec<Value>,
+    rows: Vec<Task<'m>>,
+    /// The labels of the statistics.
+    statistics: BTreeSet<&'m str>,
+    logs: Vec<String>,
+    /// The number of different properties.
+    properties: usize,
+}
+
+#[derive(Serialize)]
+struct Task<'m> {
+    task: &'m str,
+    category: &'m str,
+    property: &'m str,
+    expected: Option<&'m str>,
+    cells: Vec<Option<Cell<'m>>>,
+}
+
+/// A run: its status, verdict, CPU time, wall time, memory and reason, its value for each of [`Data::statistics`], and
+/// the index of its log.
+#[derive(Serialize)]
+struct Cell<'m>(
+    Status,
+    Option<Verdict>,
+    f64,
+    f64,
+    u64,
+    Option<&'m str>,
+    Vec<Option<f64>>,
+    Option<usize>,
+);
+
+/// The JSON text of [`Data`].
+fn data(matrix: &Matrix) -> Result<String> {
+    let (statistics, mut logs, mut rows) = (matrix.statistics(), Logs::default(), Vec::new());
+    for Row { task, category, property, expected, cells } in &matrix.rows {
+        let cells = cells.iter().zip(&matrix.columns).map(|(record, column)| {
+            let Record { status, verdict, cpu_s, wall_s, memory_bytes, reason, log, .. } =
+                record.as_ref()?;
+            let own = &record.as_ref()?.statistics;
+            let values = statistics.iter().map(|&label| own.get(label).copied()).collect();
+            let log = log.as_ref().and_then(|log| logs.add(&column.folder.join(to_path(log))));
+            Some(Cell(
+                *status,
+                *verdict,
+                *cpu_s,
+                *wall_s,
+                *memory_bytes,
+                reason.as_deref(),
+                values,
+                log,
+            ))
+        });
+        rows.push(Task {
+            task,
+            category,
+            property,
+            expected: expected.as_deref(),
+            cells: cells.collect(),
+        });
+    }
+    let column = |Column { label, first, .. }: &Column| json!({ "label": label, "tool": first.tool, "options": first.options, "timelimit": first.timelimit_s });
+    let columns = matrix.columns.iter().map(column).collect();
+    let properties = matrix.rows.iter().unique_by(|row| &row.property).count();
+    let logs = Vec::from_iter(logs.texts);
+    Ok(serde_json::to_string(&Data { columns, rows, statistics, logs, properties })?)
 }
 
 /// Interned log texts.

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::iter::once;
+use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use indexmap::IndexMap;
@@ -22,6 +23,8 @@ pub struct Column {
     pub config: String,
     /// Index of the result file.
     pub source: usize,
+    /// The folder of that file, to which the paths in the records are relative.
+    pub folder: PathBuf,
     /// The first record, which supplies the tool, options, parameter and limits.
     pub first: Record,
 }
@@ -135,34 +138,37 @@ pub struct Matrix {
 
 impl Matrix {
     /// Joins result files by task. Ambiguous labels are prefixed with the file name.
-    pub fn new(sources: &[ResultFile]) -> Matrix {
+    pub fn new(mut sources: Vec<ResultFile>) -> Matrix {
         let mut columns = IndexMap::new();
-        for (source, ResultFile { name, records, .. }) in sources.iter().enumerate() {
+        for (source, ResultFile { name, folder, records }) in sources.iter().enumerate() {
             for record in records {
                 columns.entry((source, record.column())).or_insert_with(|| Column {
                     label: record.column().unwrap_or_else(|| name.clone()),
                     config: record.config.clone().unwrap_or_else(|| name.clone()),
                     source,
+                    folder: folder.clone(),
                     first: record.clone(),
                 });
             }
         }
         let mut rows = IndexMap::new();
-        for (source, ResultFile { records, .. }) in sources.iter().enumerate() {
-            for record in records {
-                let row = rows.entry((&record.task, &record.property)).or_insert_with(|| Row {
-                    task: record.task.clone(),
-                    category: record.category.clone(),
-                    property: record.property.clone(),
-                    expected: record.expected.clone(),
-                    cells: vec![None; columns.len()],
-                });
+        for (source, ResultFile { records, .. }) in sources.iter_mut().enumerate() {
+            for record in std::mem::take(records) {
+                let row = rows
+                    .entry((record.task.clone(), record.property.clone()))
+                    .or_insert_with(|| Row {
+                        task: record.task.clone(),
+                        category: record.category.clone(),
+                        property: record.property.clone(),
+                        expected: record.expected.clone(),
+                        cells: vec![None; columns.len()],
+                    });
                 let column = columns.get_index_of(&(source, record.column())).expect("added above");
-                row.cells[column] = Some(record.clone());
+                row.cells[column] = Some(record);
             }
         }
         let mut columns = columns.into_values().collect_vec();
-        disambiguate(&mut columns, sources);
+        disambiguate(&mut columns, &sources);
         Matrix { columns, rows: rows.into_values().collect() }
     }
 
@@ -208,7 +214,7 @@ impl Matrix {
     /// The sorted labels of all statistics.
     pub(crate) fn statistics(&self) -> BTreeSet<&str> {
         let records = self.rows.iter().flat_map(|row| row.cells.iter().flatten());
-        records.flat_map(|record| record.statistics.keys()).map(String::as_str).collect()
+        records.flat_map(|record| record.statistics.keys()).map(String::as_str).unique().collect()
     }
 
     /// Keeps the named columns or sweeps, in the given order. Fails on an unknown name.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Result tables, per-configuration summaries and SV-COMP scores.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::iter::once;
 
 use clap::ValueEnum;
@@ -103,9 +103,8 @@ fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
         };
         row(name, columns().map(cell))
     };
-    let averages = |name: &str, metric, unit| {
-        row(name, columns().map(|c| average(c, VerdictFilter::All, &metric, unit)))
-    };
+    let megabytes =
+        columns().map(|column| average(column, VerdictFilter::All, &Metric::Memory, 1e6));
     let mut rows = vec![
         number("tasks", |c| c.tasks),
         number("correct results", Counts::solved),
@@ -120,16 +119,28 @@ fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
         time("wall time of correct (avg s)", VerdictFilter::All, Metric::Wall),
         time("CPU time of proofs (avg s)", VerdictFilter::Proofs, Metric::Cpu),
         time("CPU time of alarms (avg s)", VerdictFilter::Alarms, Metric::Cpu),
-        averages("average memory of correct (MB)", Metric::Memory, 1e6),
+        row("average memory of correct (MB)", megabytes),
         row("score", counts.iter().map(|c| c.score)),
     ];
     if matrix.columns.len() > 1 {
         rows.push(row("solved by only this one", columns().map(|c| matrix.uniquely_solved(c))));
     }
+    let statistics = columns().map(|column| statistics_of_solved(matrix, column)).collect_vec();
     for label in matrix.statistics() {
-        rows.push(averages(&format!("average {label}"), Metric::Statistic(label.into()), 1.0));
+        let cell =
+            |values: Option<&Vec<f64>>| values.map_or("-".into(), |it| significant(mean(it), 2));
+        rows.push(row(
+            &format!("average {label}"),
+            statistics.iter().map(|it| cell(it.get(label))),
+        ));
     }
     rows
+}
+
+/// The values of each statistic in the correct results of a column. One pass over the records serves all labels.
+fn statistics_of_solved(matrix: &Matrix, column: usize) -> HashMap<&str, Vec<f64>> {
+    let solved = matrix.records(column).filter(|record| record.is_solved());
+    solved.flat_map(|it| &it.statistics).map(|(label, &value)| (&**label, value)).into_group_map()
 }
 
 /// Formats a duration in a suitable unit: `31 s`, `2.5 min`, `34 h`.

@@ -41,15 +41,16 @@ pub(crate) fn export(
 ) -> Result<Vec<PathBuf>> {
     let sources = ResultFile::read_all(results)?;
     let setups: Vec<_> = results.iter().map(|path| setup_of(path)).try_collect()?;
-    let (matrix, benchmark) = (Matrix::new(&sources), benchmark.unwrap_or(&sources[0].name));
+    let benchmark = &benchmark.unwrap_or(&sources[0].name).to_owned();
+    let matrix = Matrix::new(sources);
     let paths = file_names(&matrix, benchmark).map(|name| target.join(name)).collect_vec();
     let mut outputs = Outputs::new(results).about(format!("export of {benchmark}"));
     outputs.plan_shared_folder(target)?;
     paths.iter().try_for_each(|path| outputs.plan(path, KIND))?;
     for (index, path) in paths.iter().enumerate() {
-        let source = matrix.columns[index].source;
-        let place = Place { results: &sources[source].folder, target };
-        let xml = document(&matrix, index, benchmark, &setups[source], place)?;
+        let column = &matrix.columns[index];
+        let place = Place { results: &column.folder, target };
+        let xml = document(&matrix, index, benchmark, &setups[column.source], place)?;
         outputs.write(path, KIND, xml_characters(str::from_utf8(&xml)?).as_bytes())?;
     }
     outputs.remove_stale(&[])?;

@@ -21,7 +21,7 @@ fn record(column: &str, task: &str, solved: bool, cpu: f64, n: f64) -> Record {
 }
 
 fn matrix(records: Vec<Record>) -> Matrix {
-    Matrix::new(&[ResultFile { name: "x".into(), folder: "".into(), records }])
+    Matrix::new(vec![ResultFile { name: "x".into(), folder: "".into(), records }])
 }
 
 /// Evaluates the `check`, given as TOML, on `matrix`. Returns `holds`, `fails`, `inconclusive` or

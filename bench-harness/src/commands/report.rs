@@ -136,10 +136,10 @@ pub(crate) fn export(args: &ExportArgs) -> Result<()> {
 /// Executes `cpa-bench table`: renders the selected results as a table, to a file or standard
 /// output.
 pub(crate) fn table(args: &TableArgs) -> Result<()> {
-    let (matrix, sources) = args.selection.load()?;
+    let matrix = args.selection.load()?;
     let text = match args.format {
         Format::Html => {
-            let page = html::page(&matrix, &sources, &args.title)?;
+            let page = html::page(&matrix, &args.title)?;
             return args.selection.write_document(outputs::HTML, &page);
         }
         format if args.raw => table::raw(&matrix).render(format),
@@ -153,7 +153,7 @@ pub(crate) fn plot(args: &PlotArgs) -> Result<()> {
     let (PlotKind::Quantile { common, .. }
     | PlotKind::Scatter { common }
     | PlotKind::Parameter { common, .. }) = &args.kind;
-    let (matrix, _) = common.selection.load()?;
+    let matrix = common.selection.load()?;
     let chart = match &args.kind {
         PlotKind::Quantile { by_score, .. } => common.options.quantile(&matrix, *by_score),
         PlotKind::Scatter { .. } if matrix.columns.len() == 2 => {
@@ -180,14 +180,13 @@ pub(crate) fn plot(args: &PlotArgs) -> Result<()> {
 
 /// Executes `cpa-bench score`: writes a table of SV-COMP scores by category.
 pub(crate) fn score(args: &ScoreArgs) -> Result<()> {
-    let (matrix, _) = args.selection.load()?;
+    let matrix = args.selection.load()?;
     args.selection.write_table(&table::scores(&matrix).render(args.format))
 }
 
 impl Selection {
-    fn load(&self) -> Result<(Matrix, Vec<ResultFile>)> {
-        let sources = ResultFile::read_all(&self.results)?;
-        let mut matrix = Matrix::new(&sources);
+    fn load(&self) -> Result<Matrix> {
+        let mut matrix = Matrix::new(ResultFile::read_all(&self.results)?);
         if !self.columns.is_empty() {
             matrix.select_columns(&self.columns)?;
         }
@@ -196,7 +195,7 @@ impl Selection {
             let (label, from, to) = range(text).context("--with expects LABEL=FROM..TO")?;
             matrix.rows.retain(|row| row.values(label).any(|value| (from..=to).contains(&value)));
         }
-        Ok((matrix, sources))
+        Ok(matrix)
     }
 
     fn write_table(&self, text: &str) -> Result<()> {

@@ -208,11 +208,11 @@ impl ReproduceArgs {
         // The file may also hold results for another selection of tasks.
         records.retain(|record| keys.contains(&record.key()));
         records.sort_by_cached_key(|record| order.iter().position(|task| *task == record.task));
-        let sources = [ResultFile { name: name.clone(), folder: folder.clone(), records }];
-        let mut matrix = Matrix::new(&sources);
+        let sources = vec![ResultFile { name: name.clone(), folder: folder.clone(), records }];
+        let mut matrix = Matrix::new(sources);
         let present = columns.into_iter().filter(|label| matrix.labels().contains(label));
         matrix.select_columns(&present.collect_vec())?;
-        let page = html::page(&matrix, &sources, &experiment.title)?;
+        let page = html::page(&matrix, &experiment.title)?;
         outputs.write(&folder.join(format!("{name}.html")), outputs::HTML, page.as_bytes())?;
         let lacks_collection = experiment.lacks_collection(&self.common.overrides);
         let scale = self.common.overrides.scale();

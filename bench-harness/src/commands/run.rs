@@ -113,7 +113,7 @@ pub(crate) fn run(args: RunArgs) -> Result<u8> {
         return Ok(code);
     }
     let source = ResultFile { records, ..ResultFile::default() };
-    let grid = table::table(&Matrix::new(&[source]), Style::Thesis, Rows::All, &Metric::Cpu);
+    let grid = table::table(&Matrix::new(vec![source]), Style::Thesis, Rows::All, &Metric::Cpu);
     print(&grid.render(Format::Text))?;
     Ok(code)
 }

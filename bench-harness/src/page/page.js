@@ -3,6 +3,15 @@
 "use strict";
 
 const data = JSON.parse(document.getElementById("data").textContent);
+for (const row of data.rows) {
+  row.cells = row.cells.map((cell) => {
+    if (!cell) return null;
+    const [s, v, c, w, m, r, n, l] = cell;
+    return { s, v, c, w, m, r, n, l };
+  });
+}
+// A browser needs seconds to lay out many more rows than these, so further ones come on request.
+const ROWS_AT_ONCE = 2000;
 const state = { sort: null, descending: false, text: "", category: "", kinds: data.columns.map(() => ""), metric: "cpu" };
 
 function element(tag, text, className) {
@@ -24,8 +33,7 @@ function value(cell) {
   if (state.metric === "cpu") return cell.c;
   if (state.metric === "wall") return cell.w;
   if (state.metric === "memory") return cell.m / 1e6;
-  const number = cell.n ? cell.n[state.metric] : undefined;
-  return number === undefined ? null : number;
+  return cell.n[data.statistics.indexOf(state.metric)];
 }
 
 function label(cell) {
@@ -65,10 +73,10 @@ function matches(cell, kind) {
   return cell.s === kind;
 }
 
-function render() {
-  const rows = shown();
-  const body = document.getElementById("rows");
-  body.replaceChildren(...rows.map((row) => {
+// Appends the next of the rows to the table.
+function addRows(rows) {
+  const [body, more] = ["rows", "more"].map((id) => document.getElementById(id));
+  body.append(...rows.slice(body.children.length, body.children.length + ROWS_AT_ONCE).map((row) => {
     const line = element("tr");
     line.append(element("td", data.properties > 1 ? row.task + " (" + row.property + ")" : row.task, "task"));
     row.cells.forEach((cell, column) => {
@@ -79,6 +87,14 @@ function render() {
     });
     return line;
   }));
+  more.hidden = body.children.length === rows.length;
+  more.onclick = () => addRows(rows);
+}
+
+function render() {
+  const rows = shown();
+  document.getElementById("rows").replaceChildren();
+  addRows(rows);
   document.getElementById("count").textContent = rows.length + " of " + data.rows.length + " tasks";
   document.querySelectorAll("#head th").forEach((head, index) => {
     head.dataset.sorted = state.sort === index - 1 ? (state.descending ? "down" : "up") : "";
@@ -115,9 +131,9 @@ function detail(row, column) {
     "expected: " + (row.expected ?? "not known"), "result: " + cell.s + (cell.v ? ", verdict " + cell.v : "")];
   if (cell.r) lines.push("reason: " + cell.r);
   lines.push("CPU time " + cell.c + " s, wall time " + cell.w + " s, memory " + digits(cell.m / 1e6) + " MB");
-  for (const [name, number] of Object.entries(cell.n ?? {})) lines.push(name + ": " + number);
+  data.statistics.forEach((name, at) => cell.n[at] !== null && lines.push(name + ": " + cell.n[at]));
   document.getElementById("facts").textContent = lines.join("\n");
-  document.getElementById("log").textContent = cell.l === undefined ? "No log was kept." : data.logs[cell.l];
+  document.getElementById("log").textContent = cell.l === null ? "No log was kept." : data.logs[cell.l];
   document.getElementById("detail").hidden = false;
 }
 
