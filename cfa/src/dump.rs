@@ -380,12 +380,17 @@ fn access_name(write: bool) -> &'static str {
 }
 
 impl crate::CheckedModule {
+    /// An operation of the module as text.
+    pub fn display_op(&self, op: &Op) -> String {
+        let Module { exprs, vars, funcs, objects, .. } = &self.module;
+        Printer { exprs, vars, funcs, objects, regions: &[] }.display_op(op)
+    }
+
     /// The module as text: the edges of each function that may run, in the order of
     /// their creation. Its nodes have other numbers than those of the program.
     pub fn dump(&self) -> String {
         let module = &self.module;
-        let Module { exprs, vars, funcs, objects, .. } = module;
-        let printer = Printer { exprs, vars, funcs, objects, regions: &[] };
+        let Module { funcs, objects, .. } = module;
         let mut edges = module.reachable_edges();
         edges.sort_by_key(|&at| module.func_of(at));
         let mut out = format!("entry {}\n", module.start);
@@ -399,7 +404,7 @@ impl crate::CheckedModule {
             }
             for &at in edges {
                 let Edge { src, dst, op, span } = &module.graph.edges[at];
-                let (op, place) = (printer.display_op(op), self.location(*span));
+                let (op, place) = (self.display_op(op), self.location(*span));
                 let _ = writeln!(out, "  {src} -> {dst}: {op}   // {place}");
             }
         }

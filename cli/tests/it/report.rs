@@ -28,7 +28,7 @@ fn reports_stand_alone() {
         page.contains("TRUE") && page.contains("\"line\":4") && page.contains("x == y"),
         "{page}"
     );
-    assert!(page.contains("data-title=\"Explored states\"") && page.contains("<svg "));
+    assert!(page.contains("data-title=\"Explored states\"") && page.contains("\"blocks\":["));
     assert!(page.contains("Starting stage"), "{page}");
     // The text of the program ends no element of the page.
     assert_eq!(page.matches("</script>").count(), 2);
@@ -82,6 +82,29 @@ fn reports_are_used_in_a_browser() {
     let value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
     assert_eq!(value["invariants"], 1, "{value}");
     assert!(value["tabs"].as_array().unwrap().contains(&"Explored states".into()), "{value}");
+}
+
+/// Opens each graph, and counts the drawings before and after, the loops, and the boxes that overlap or lie outside.
+const GRAPHS: &str = "(() => {
+  const drawn = () => document.querySelectorAll('.graph svg').length;
+  const [before, flow] = [drawn(), [...document.querySelectorAll('#tabs button')].find((tab) => tab.textContent === 'Control flow')];
+  document.querySelectorAll('details[data-graph]').forEach((part) => (part.open = true));
+  flow.click();
+  let misplaced = 0;
+  for (const svg of document.querySelectorAll('.graph svg')) {
+    const all = svg.getBoundingClientRect(), boxes = [...svg.querySelectorAll('rect')].map((it) => it.getBoundingClientRect());
+    const meet = (a, b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+    misplaced += boxes.filter((a) => !(a.left >= all.left && a.right <= all.right && a.bottom <= all.bottom) || boxes.some((b) => meet(a, b))).length;
+  }
+  return `${before} then ${drawn()} graphs, ${document.querySelectorAll('.block.marked').length} loops, ${misplaced} misplaced`;
+})()";
+
+#[test]
+fn graphs_are_drawn_on_demand() {
+    let program = "int input(void); unsigned sum;\nvoid empty(void) {}\nvoid spin(void) { for (;;); }\n\
+        int main(void) {\nwhile (input()) switch (input()) {\ncase 1: sum++; break;\n\
+        case 2: do sum ^= input(); while (input()); continue;\ncase 3: empty();\ndefault: if (input()) return 1; }\nspin();\n}";
+    check_in_browser(program, GRAPHS, &["0 then 3 graphs, 3 loops, 0 misplaced"]);
 }
 
 /// Chooses each violation in the menu, and collects the marked line and the text of the panel.

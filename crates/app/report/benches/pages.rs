@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Rendering of error traces, graph layouts and the HTML report. The size is the number of steps or
-//! nodes.
+//! Rendering of error traces and the HTML report. The size is the number of steps.
 
 use std::fmt::Write;
 use std::hint::black_box;
@@ -10,7 +9,6 @@ use cpa_core::{Check, Counterexample};
 use criterion::{BenchmarkId, Criterion};
 use program_interp::{Interpreter, NoInputs, Setup, Storage};
 use report::checks::{CheckResult, Status};
-use report::graph::{Graph, draw};
 use report::html::{Extras, report};
 use report::{SourceMap, Summary, VerdictLine, Violation};
 
@@ -45,22 +43,6 @@ fn run(program: &Program) -> Counterexample {
     Counterexample { steps: steps.collect(), ..Counterexample::default() }
 }
 
-/// A chain of if-then-else diamonds.
-fn diamonds(count: usize) -> Graph {
-    let mut graph = Graph::default();
-    for at in 0..count {
-        for name in ["branch", "left", "right"] {
-            graph.nodes.push((format!("{name} {at}"), false));
-        }
-        let first = 3 * at;
-        graph.edges.extend([(first, first + 1, false), (first, first + 2, false)]);
-        if at + 1 < count {
-            graph.edges.extend([(first + 1, first + 3, false), (first + 2, first + 3, false)]);
-        }
-    }
-    graph
-}
-
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("pages");
@@ -90,15 +72,7 @@ fn main() {
         let verdict = VerdictLine::False { property: None };
         let summary = Summary { verdict, checks, ..Summary::default() };
         group.bench_function(id("page"), |bench| {
-            bench.iter(|| black_box(report(&program, &summary, &Extras::default(), |_| true)));
-        });
-    }
-    for (name, count) in [("graph in layers", 10), ("graph in layers", 60), ("graph in rows", 600)]
-    {
-        let graph = diamonds(count);
-        assert_eq!(draw(&graph, |_| true).layered, name == "graph in layers");
-        group.bench_function(BenchmarkId::new(name, 3 * count), |bench| {
-            bench.iter(|| black_box(draw(&graph, |_| true)))
+            bench.iter(|| black_box(report(&program.checked, &summary, &Extras::default())));
         });
     }
     group.finish();

@@ -2,16 +2,15 @@
 //! A self-contained HTML report: files and their source with checks, error traces and invariants; open
 //! lines by cause; diagnostics, CFAs, ARG, statistics, log and options.
 //!
-//! The source and the lists are made by scripts when they come into view, so the page opens quickly
+//! The source, the lists and the graphs are made by scripts when they come into view, so the page opens quickly
 //! however many checks there are.
 
 mod traces;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Write;
-use std::time::Duration;
 
-use cfa::{FuncId, NodeId, Program};
+use cfa::{CheckedModule, FuncId};
 use indexmap::IndexSet;
 use itertools::Itertools;
 use plain_text::readable;
@@ -20,18 +19,17 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::CheckResult;
+use crate::count;
 use crate::functions::{self, PublicFunction};
-use crate::graph::{Graph, draw};
+use crate::graph::{BlockGraph, Graph};
 use crate::review::Review;
 use crate::schedule::{self, ScheduledStep};
 use crate::source::SourceMap;
 use crate::summary::Summary;
 use crate::text::Style;
 
-/// The limit on locations drawn across all CFAs.
-const MAX_NODES: usize = 6000;
-/// The limit on characters per node label.
-const MAX_TEXT: usize = 160;
+/// The limit on the edges of all CFAs, which keeps the page small.
+const MAX_EDGES: usize = 30_000;
 /// The arrowhead marker. It has size zero because browsers ignore markers in hidden elements.
 const ARROW: &str = "<svg width=\"0\" height=\"0\" style=\"position:absolute\"><defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" \
     refX=\"7\" refY=\"4\" markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\"/></marker></defs></svg>";
@@ -45,6 +43,7 @@ const SCRIPTS: &str = concat!(
     include_str!("html/source.js"),
     include_str!("html/review.js"),
     include_str!("html/trace.js"),
+    include_str!("html/layout.js"),
     include_str!("html/graphs.js"),
 );
 /// The limit on trace steps shown.
@@ -61,14 +60,8 @@ pub struct Extras {
     pub log: Vec<String>,
 }
 
-/// Renders the HTML document. `has_time` is as for [`draw`].
-pub fn report(
-    program: &Program,
-    summary: &Summary,
-    extras: &Extras,
-    has_time: impl Fn(Duration) -> bool,
-) -> String {
-    let data = data(program, summary).replace('<', "\\u003c");
+/// Renders the HTML document.
+pub fn report(checked: &CheckedModule, summary: &Summary, extras: &Extras) -> String {
     let title = format!(
         "cpa-verify: {}",
         summary.verdict.to_string().trim_start_matches("Verification result: ")
@@ -94,14 +87,16 @@ pub fn report(
         section(&mut page, "Public functions", &public_functions(&summary.functions));
     }
     section(&mut page, "Checks", &checks(summary));
-    section(&mut page, "Control flow", &automata(program, summary, &has_time));
-    if let Some(graph) = &extras.explored {
-        section(&mut page, "Explored states", &drawing(graph, &has_time));
+    let mut graphs = Vec::from_iter(extras.explored.as_ref().map(Graph::collapse));
+    section(&mut page, "Control flow", &automata(checked, summary, &mut graphs));
+    if extras.explored.is_some() {
+        section(&mut page, "Explored states", "<div data-graph=\"0\"></div>");
     }
     section(&mut page, "Result", &result(summary));
     section(&mut page, "Statistics", &table(&summary.statistics));
     section(&mut page, "Log", &format!("<pre>{}</pre>", escape(extras.log.join("\n"))));
     section(&mut page, "Options", &table(&extras.options));
+    let data = data(checked, summary, graphs).replace('<', "\\u003c");
     let _ = write!(
         page,
         "</main>\n<script type=\"application/json\" id=\"data\">{data}</script>\n<script>{SCRIPTS}</script>\n</body></html>\n"
@@ -189,84 +184,40 @@ fn result(summary: &Summary) -> String {
     out + &list("Invariants", &invariants)
 }
 
-fn drawing(graph: &Graph, has_time: impl Fn(Duration) -> bool) -> String {
-    let drawing = draw(graph, has_time);
-    let mut about =
-        format!("{} nodes in {} blocks without branches. ", graph.nodes.len(), drawing.blocks);
-    if graph.omitted > 0 {
-        let _ = write!(about, "{} further nodes are not drawn. ", graph.omitted);
-    }
-    about += if drawing.layered {
-        "Drag to move, Ctrl and the wheel or the buttons to zoom; a click leads to the source."
-    } else {
-        "Too large for layers, or the time was too short, so each block is a row."
-    };
-    format!("<p class=\"about\">{about}</p><div class=\"graph\">{}</div>", drawing.svg)
-}
-
-/// Draws the CFAs, starting with the functions on the error trace.
-fn automata(program: &Program, summary: &Summary, has_time: impl Fn(Duration) -> bool) -> String {
+/// A part for the CFA of each function of the user, starting with those on the error trace. Appends the CFAs to `graphs`.
+fn automata(checked: &CheckedModule, summary: &Summary, graphs: &mut Vec<BlockGraph>) -> String {
     let steps = summary.execution().into_iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
-    let mut functions: Vec<FuncId> = (0..program.funcs.len())
-        .map(FuncId::new)
-        .filter(|&func| program.func(func).body.is_some())
-        .collect();
-    functions
-        .sort_by_key(|&func| (!passed.contains(&*program.func(func).name), func != program.main));
-    let (mut out, mut drawn) = (String::new(), 0);
-    let mut omitted = Vec::new();
-    let mut locations = program.node_ids().into_group_map_by(|&node| program.node(node).func);
-    for func in functions {
-        let nodes = locations.remove(&func).unwrap_or_default();
-        let name = program.func(func).name.to_string();
-        if drawn + nodes.len() > MAX_NODES {
-            omitted.push(format!("{name}: {} locations", nodes.len()));
+    let (module, leaving) = (&checked.module, checked.module.graph.leaving());
+    let sizes = module.reachable_edges().into_iter().map(|at| module.func_of(at)).counts();
+    let functions = sizes.keys().copied().filter(|&func| !module.is_model(func));
+    let rank =
+        |&func: &FuncId| (!passed.contains(&*checked.func(func).name), func != module.main, func);
+    let (mut out, mut drawn, mut omitted) = (String::new(), 0, Vec::new());
+    for func in functions.sorted_by_key(rank) {
+        let (function, size) = (checked.func(func), sizes[&func]);
+        let Some(body) = function.body else { continue };
+        if drawn + size > MAX_EDGES {
+            omitted.push(format!("{}: {}", function.name, count(size, "operation")));
             continue;
         }
-        drawn += nodes.len();
-        let open = if func == program.main { " open" } else { "" };
-        let graph = automaton(program, &nodes);
+        drawn += size;
         let _ = write!(
             out,
-            "<details{open} data-file=\"{}\"><summary>{}</summary>{}</details>",
-            escape(program.location(program.func(func).span).file),
-            escape(&name),
-            drawing(&graph, &has_time)
+            "<details{} data-graph=\"{}\" data-file=\"{}\"><summary>{}</summary></details>",
+            if func == module.main { " open" } else { "" },
+            graphs.len(),
+            escape(checked.location(function.span).file),
+            escape(&*function.name),
         );
+        graphs
+            .push(Graph::of_function(checked, body.entry, |it| leaving.of(it.index())).collapse());
     }
-    out + &list("Too large to be drawn", &omitted)
-}
-
-/// Builds the drawable graph of one function's CFA from its `nodes`, which are in reverse
-/// post-order. Each node is labelled with the operations that leave it.
-fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
-    let mut graph = Graph::default();
-    let first = nodes.first().map_or(0, |node| node.index());
-    for &id in nodes {
-        let node = program.node(id);
-        let leaving: Vec<String> = node
-            .leaving
-            .iter()
-            .map(|&edge| {
-                let edge = program.edge(edge);
-                format!("{} → {}", program.display_op(&edge.op), edge.dst)
-            })
-            .collect();
-        let line = node.leaving.first().map(|&edge| program.location(program.edge(edge).span).line);
-        let line = line.map(|line| format!(" line {line}")).unwrap_or_default();
-        let text: String =
-            format!("{id}{line}: {}", leaving.join("  |  ")).chars().take(MAX_TEXT).collect();
-        graph.nodes.push((text, program.loops.heads.contains(&id)));
-        for &edge in &node.leaving {
-            graph.edges.push((id.index() - first, program.edge(edge).dst.index() - first, false));
-        }
-    }
-    graph
+    out + &list("Left out for the size of the page", &omitted)
 }
 
 /// The data that is embedded as JSON in the HTML report for its scripts: sources, checks, causes,
-/// the trace and invariants.
+/// the trace, invariants and graphs.
 #[derive(Serialize)]
 struct Data<'a> {
     files: Vec<File<'a>>,
@@ -277,6 +228,7 @@ struct Data<'a> {
     /// The file, line and text of each operation at which the analysis has lost precision.
     origins: Vec<(&'a str, u32, String)>,
     invariants: Vec<Value>,
+    graphs: Vec<BlockGraph>,
 }
 
 #[derive(Serialize)]
@@ -296,8 +248,8 @@ fn origin(check: &CheckResult) -> Option<(&str, u32, String)> {
 }
 
 /// The JSON text of [`Data`].
-fn data<'a>(program: &Program, summary: &'a Summary) -> String {
-    let (sources, review) = (SourceMap::new(&program.checked), Review::new(&summary.checks));
+fn data<'a>(checked: &CheckedModule, summary: &'a Summary, graphs: Vec<BlockGraph>) -> String {
+    let (sources, review) = (SourceMap::new(checked), Review::new(&summary.checks));
     let mut texts = IndexSet::new();
     let origins: IndexSet<_> = summary.checks.iter().filter_map(origin).collect();
     let traces = traces::of(summary);
@@ -322,9 +274,7 @@ fn data<'a>(program: &Program, summary: &'a Summary) -> String {
     };
     let mut rows: HashMap<&str, _> =
         summary.checks.iter().map(|it| (&*it.source.location.file, row(it))).into_group_map();
-    let given = program.checked.sources[..program.checked.module.library]
-        .iter()
-        .map(|source| &*source.name);
+    let given = checked.sources[..checked.module.library].iter().map(|source| &*source.name);
     let file = |name| File {
         name,
         text: sources.lines(name).join("\n"),
@@ -345,6 +295,6 @@ fn data<'a>(program: &Program, summary: &'a Summary) -> String {
         .map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text}))
         .collect();
     let (texts, origins) = (Vec::from_iter(texts), Vec::from_iter(origins));
-    let data = Data { files, texts, causes, traces, origins, invariants };
+    let data = Data { files, texts, causes, traces, origins, invariants, graphs };
     serde_json::to_string(&data).expect("all keys are strings")
 }

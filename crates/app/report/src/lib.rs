@@ -29,7 +29,7 @@
 //! - [`witness`], [`graphml`]: SV-COMP witnesses in YAML and GraphML.
 //! - [`lint`], [`instrument`], `observer`, `constraint`: witness parsing, and the programs that
 //!   validate correctness and violation witnesses.
-//! - [`html`], [`graph`]: the interactive report and its graph layout.
+//! - [`html`], [`graph`]: the interactive report and its graphs.
 
 pub mod assertion;
 pub mod baton;

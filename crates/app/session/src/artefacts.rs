@@ -12,7 +12,6 @@ use report::text::Style;
 use verifier::Config;
 
 use crate::monitor::Views;
-use crate::output_time::time_after_graphs;
 use crate::places::ARTEFACTS;
 use crate::request::{Dump, DumpFormat};
 use crate::results::Results;
@@ -69,9 +68,7 @@ impl Results<'_> {
             explored: self.views().picture,
             log: self.log(),
         };
-        let kept = time_after_graphs(self.request, self.ledger);
-        let has_time = |layout| self.limits.has_time(kept + layout);
-        let page = html::report(self.program(), summary, &extras, has_time);
+        let page = html::report(self.checked, summary, &extras);
         Ok(self.outputs.write(path, Kind::MARKUP, page.as_bytes())?)
     }
 

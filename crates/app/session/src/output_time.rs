@@ -20,8 +20,8 @@ mod cost {
     pub(super) const PATH_STEP: Duration = Duration::from_micros(4);
     /// For each edge of the CFA in the directory of `--output-path`.
     pub(super) const EDGE: Duration = Duration::from_micros(6);
-    /// The time for drawing the graphs of the HTML report.
-    pub(super) const GRAPHS: Duration = Duration::from_millis(150);
+    /// The time for the sources and the graphs of the HTML report.
+    pub(super) const PAGE: Duration = Duration::from_millis(150);
     /// The time for explaining one violation. `CONFIRMATION` is the time for compiling and running
     /// its counterexample.
     pub(super) const VIOLATION: Duration = Duration::from_millis(5);
@@ -57,13 +57,12 @@ pub(crate) fn output_time(request: &Request, ledger: &Ledger) -> Duration {
         + cost::PATH_STEP * ledger.path_steps as u32
         + only_if(request.confirm && test_cases > 0, build + cost::TEST_CASE * test_cases as u32)
         + only_if(has_directory, cost::EDGE) * ledger.loaded.checked().flow.links().len() as u32
-        + only_if(has_report, cost::GRAPHS)
+        + only_if(has_report, cost::PAGE)
         + only_if(ledger.lacks_paths && test_cases > 0, cost::PATH_SEARCH)
 }
 
-/// The estimated time for the output other than the HTML report and `--confirm`. The layout of the
-/// report's graphs must leave this much time.
-pub(crate) fn time_after_graphs(request: &Request, ledger: &Ledger) -> Duration {
-    output_time(&Request { report: None, confirm: false, ..request.clone() }, ledger)
+/// The estimated time for the output other than `--confirm`. The search for error paths must leave this much time.
+pub(crate) fn time_after_paths(request: &Request, ledger: &Ledger) -> Duration {
+    output_time(&Request { confirm: false, ..request.clone() }, ledger)
         - cost::PATH_SEARCH * u32::from(ledger.lacks_paths && !ledger.campaign.findings.is_empty())
 }

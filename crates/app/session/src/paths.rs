@@ -11,7 +11,7 @@ use verifier::{Until, Verifier};
 
 use crate::Failure;
 use crate::ledger::Ledger;
-use crate::output_time::time_after_graphs;
+use crate::output_time::time_after_paths;
 use crate::session::Session;
 
 const MAX_STEPS: Steps = Steps::giga(3);
@@ -29,7 +29,7 @@ pub(crate) fn find(
     }
     let mut config = session
         .limits
-        .remaining_for_output(&session.config, time_after_graphs(&session.request, ledger));
+        .remaining_for_output(&session.config, time_after_paths(&session.request, ledger));
     config.steps = Some(MAX_STEPS);
     let verifier = Verifier { config, until: Until::AllDecided, ..session.verifier() };
     let outcomes = verifier.verify(&ledger.loaded, &checks, &CancelToken::new())?.checks;

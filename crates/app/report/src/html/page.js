@@ -36,7 +36,7 @@ for (const file of data.files) {
     return { file, line, start, end, status, kind, func, cause, message, isOwn, origin };
   });
   file.checks.sort((a, b) => a.line - b.line || byUrgency(a, b));
-  file.checksAt = groupBy(file.checks, (check) => check.line);
+  file.checksAt = Map.groupBy(file.checks, (check) => check.line);
 }
 const allChecks = data.files.flatMap((file) => file.checks);
 const fileNamed = (name) => data.files.find((file) => file.name === name);
@@ -49,16 +49,6 @@ const directory = data.files
     return common;
   });
 const shortName = (file) => (directory === "/" ? file.name : file.name.slice(directory.length));
-
-function groupBy(items, keyOf) {
-  const groups = new Map();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key).push(item);
-  }
-  return groups;
-}
 
 // The filter. Views redraw themselves on the event "filter".
 const filter = { statuses: new Set(STATUSES), kind: "", cause: "", text: "" };
@@ -80,7 +70,7 @@ function addFilterControls() {
     };
     byId("filters").append(control);
   };
-  const byStatus = groupBy(allChecks, (check) => check.status);
+  const byStatus = Map.groupBy(allChecks, (check) => check.status);
   for (const status of STATUSES.filter((status) => byStatus.has(status))) {
     const label = make("label", status);
     label.append(Object.assign(make("input"), { type: "checkbox", checked: true, name: status }));

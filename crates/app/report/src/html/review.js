@@ -6,7 +6,7 @@ const PAGE = 50;
 const FIRST_FUNCTIONS = 12;
 
 // The checks of each line, from checks of one file.
-const linesOf = (checks) => [...groupBy(checks, (check) => check.line).values()];
+const linesOf = (checks) => [...Map.groupBy(checks, (check) => check.line).values()];
 
 function countLines(checks) {
   const lines = linesOf(checks);
@@ -49,7 +49,7 @@ function countsRow(className, name, file, checks, counts) {
 }
 
 function drawFunctions(file, checks) {
-  const functions = [...groupBy(checks, (check) => check.func)]
+  const functions = [...Map.groupBy(checks, (check) => check.func)]
     .map(([name, checks]) => ({ name, checks, counts: countLines(checks) }))
     .sort((a, b) => b.counts.violated - a.counts.violated || b.counts.unknown - a.counts.unknown);
   const list = make("div", "functions");
@@ -86,7 +86,7 @@ function openLine(checks) {
 function drawCauses() {
   const isOpen = (check) => check.cause && isSelected(check);
   const lines = data.files.flatMap((file) => linesOf(file.checks.filter(isOpen)));
-  const byCause = groupBy(lines, (checks) => checks[0].cause);
+  const byCause = Map.groupBy(lines, (checks) => checks[0].cause);
   const groups = data.causes.filter((cause) => byCause.has(cause.name)).map((cause) => {
     const own = byCause.get(cause.name);
     const group = Object.assign(make("details", "cause"), { open: byCause.size === 1 });

@@ -11,8 +11,8 @@ const viewer = {
   values: new Map(),
 };
 const keyOf = (fileName, line) => `${fileName}:${line}`;
-const tracesAt = groupBy(data.traces, (it) => keyOf(it.file, it.line));
-const invariantsAt = groupBy(data.invariants, (it) => keyOf(it.file, it.line));
+const tracesAt = Map.groupBy(data.traces, (it) => keyOf(it.file, it.line));
+const invariantsAt = Map.groupBy(data.invariants, (it) => keyOf(it.file, it.line));
 
 // Syntax highlighting: comments, literals, keywords and directives, and all other tokens.
 const KEYWORDS = "auto break case char const continue default do double else enum extern float for goto if inline " +

@@ -64,7 +64,7 @@ function showTrace(trace) {
 
 function addTraces() {
   const { panel, menu } = stepper;
-  const counts = [...groupBy(data.traces, (trace) => trace.status)].map(([status, traces]) => {
+  const counts = [...Map.groupBy(data.traces, (trace) => trace.status)].map(([status, traces]) => {
     const all = count(traces.length, status === "violated" ? "violation" : "possible violation");
     const causes = traces.filter((trace) => !trace.cause).length;
     return causes < traces.length ? `${all} with ${count(causes, "cause")}` : all;
