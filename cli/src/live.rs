@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Prints each violation as soon as it is found.
+//! Prints each violation as soon as it is found, if all are to be explained.
 
 use std::io::{self, IsTerminal};
 
@@ -10,12 +10,13 @@ use session::Request;
 use crate::args::Args;
 use crate::output::{print_styled, style};
 
-/// Whether violations are printed before the end of the run. A baseline tells only at the end which
-/// violations are new, and a run that stops at the first violation has nothing to wait for.
+/// Whether violations are printed before the end of the run. Only the end tells which is the worst, or which
+/// are new against a baseline, and a run that stops at the first violation has nothing to wait for.
 pub(crate) fn is_wanted(args: &Args, request: &Request) -> bool {
     let is_text =
         !args.json && !args.sarif && !args.events && !args.quiet && request.dump.is_none();
     is_text
+        && style(args).lists_open()
         && request.baseline.is_none()
         && request.since.is_none()
         && !request.stop_on_fail

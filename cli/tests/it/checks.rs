@@ -106,7 +106,10 @@ fn open_lines_are_grouped_and_counted_in_every_format() {
     };
     let short = run(&[]);
     assert!(short.contains("24 of 40 proved (60 %), 16 open\n"), "{short}");
-    assert!(short.contains(":47:3: 15 lines where a loop may exceed"), "{short}");
+    assert!(
+        short.contains(":47:3 (15), ") && short.contains(":47:3, a loop may exceed"),
+        "{short}"
+    );
     let complete = run(&["--list-open"]);
     for part in [
         "16 open lines: a loop may exceed its unwinding bound\n",

@@ -21,10 +21,13 @@ fn output(program: &str, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn a_violation_is_printed_while_the_run_goes_on() {
+fn the_whole_result_has_a_violation_while_the_run_goes_on() {
     let folder = Folder::with_program(UNDECIDABLE);
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["p.c", "--steplimit", "100G"]).current_dir(&*folder).stdout(Stdio::piped());
+    command
+        .args(["p.c", "--list-open", "--steplimit", "100G"])
+        .current_dir(&*folder)
+        .stdout(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap);
     let first = lines.next().unwrap();
@@ -36,9 +39,8 @@ fn a_violation_is_printed_while_the_run_goes_on() {
 
 #[test]
 fn a_run_without_limits_ends_and_says_how_to_get_more() {
-    let text = output(UNDECIDABLE, &[]);
-    assert!(text.contains("nothing has improved for a while; --timelimit"), "{text}");
-    assert_eq!(text.matches("error[division-by-zero]").count(), 1, "{text}");
+    let text = output(&UNDECIDABLE.replace("100 / input()", "input() % 100"), &[]);
+    assert!(text.contains("Next: ask for a longer search with --timelimit"), "{text}");
 }
 
 #[test]
@@ -46,10 +48,30 @@ fn many_violations_fit_the_screen() {
     let divisions = "  sum ^= 1000u / input();\n".repeat(40);
     let program = format!("int input(void);\nint main(void) {{ int sum = 0;\n{divisions}}}");
     let text = output(&program, &[]);
-    let screen = &text[text.find("40 violations:\n  p.c:3:").expect(&text)..];
-    assert_eq!(screen.lines().count(), 30, "{screen}");
-    assert_eq!(screen.matches("Next: ").count(), 1, "{screen}");
-    assert_eq!(text.matches("error[division-by-zero]").count(), 40);
+    assert!(text.contains("40 violations; --list-open explains each:\n  p.c:3:"), "{text}");
+    assert_eq!(text.lines().count(), 40, "{text}");
+    assert_eq!(
+        ["error[", "Next: ", "Note: "].map(|it| text.matches(it).count()),
+        [1, 1, 0],
+        "{text}"
+    );
+    let whole = output(&program, &["--list-open"]);
+    assert_eq!(whole.matches("error[division-by-zero]").count(), 40);
+}
+
+#[test]
+fn the_worst_violation_is_explained_although_it_is_found_last() {
+    let program = "#include <stdio.h>\nint table[4];\nint main(void) {\n\
+        int sum = getchar() + 2147483647;\nif (getchar() == 'x' && getchar() == 'y') table[getchar()] = sum;\n}";
+    let text = output(program, &[]);
+    assert!(
+        text.starts_with("error[out-of-bounds-write]") && !text.contains("error[signed"),
+        "{text}"
+    );
+    assert!(
+        text.contains("\n  p.c:4:11: signed integer overflow in `getchar() + 2147483647`\n"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -62,13 +84,16 @@ fn many_open_lines_are_summarised_by_their_places() {
     let program = format!("int input(void), sum;\n{}{main}", functions.concat());
     let text = output(&program, &["--preset", "absint"]);
     assert!(text.contains("Lines with checks: 0 of 11 proved (0 %), 11 open"), "{text}");
-    let places = Vec::from_iter(text.lines().filter(|line| line.starts_with("  p.c")));
-    assert_eq!(places.len(), 3, "{text}");
-    assert!(places[0].starts_with("  p.c, function `b`: 5 lines where "), "{text}");
+    assert!(
+        text.contains("Most open lines: `b` in p.c (5), `c` in p.c (3), `d` in p.c (2);"),
+        "{text}"
+    );
+    assert!(text.contains("Next: at `b` in p.c, an index, offset or operand"), "{text}");
+    assert!(text.lines().count() <= 8 && !text.contains("Assumed:"), "{text}");
 }
 
 #[test]
-fn only_the_standing_assumptions_are_left_out() {
+fn only_the_general_assumptions_are_left_out() {
     let program = r#"#include <stdlib.h>
 #include <string.h>
 volatile int flag;
@@ -84,5 +109,5 @@ int main(int argc, char **argv) {
     let (short, all) = (assumed(&[]), assumed(&["--verbose"]));
     assert_eq!(short.len(), 2, "{short:?}");
     assert!(short[0].contains("volatile objects"), "{short:?}");
-    assert!(short[1].contains(&format!("{} standing assumptions", all.len() - 1)), "{all:?}");
+    assert!(short[1].contains("the system behave as usual") && all.len() > 2, "{all:?}");
 }

@@ -25,7 +25,10 @@ fn output(folder: &Folder, arguments: &[&str]) -> String {
 
 #[test]
 fn the_terminal_lists_the_other_lines_beneath_a_finding() {
-    let text = output(&Folder::with_program(THREE_CAUSES), &[]);
+    let folder = Folder::with_program(THREE_CAUSES);
+    let short = output(&folder, &[]);
+    assert!(short.contains("after a failed call, and 1 more with this cause\n"), "{short}");
+    let text = output(&folder, &["--list-open"]);
     let heading = "5 violations with 3 causes (2 crashes from input, 1 after a failed call):";
     assert!(text.contains(heading), "{text}");
     assert!(text.contains("\n    same cause (the value of `share`): p.c:"), "{text}");
@@ -65,5 +68,5 @@ fn members_at_equal_offsets_are_different_causes() {
         int main(void) { return period(&(struct clock){input()}) + rows(&(struct image){input()}); }",
     );
     let text = output(&folder, &[]);
-    assert!(text.contains("2 violations:"), "{text}");
+    assert!(text.contains("2 violations;"), "{text}");
 }

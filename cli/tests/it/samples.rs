@@ -311,7 +311,7 @@ fn a_failing_call_is_confirmed_and_listed_after_memory_errors() {
     );
     let result = result(&folder, &["--confirm"]);
     violations(&result).into_iter().for_each(assert_confirmed);
-    let text = String::from_utf8(folder.run(&COMMON[1..], &[]).stdout).unwrap();
+    let text = String::from_utf8(folder.run(&COMMON[1..], &["--list-open"]).stdout).unwrap();
     let position = |part| text.find(part).unwrap_or_else(|| panic!("{text}"));
     assert!(text.contains("let call number 2 of `malloc` fail"), "{text}");
     assert!(position(": out-of-bounds write in `") < position(", after a failed call"));

@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --self-check
-// output: of the passes of abstract interpretation
+// output: of the precision levels of abstract interpretation
 // output: the witness of the verdict was accepted by the self-check
 unsigned char nondet_uchar(void);
 int limit, table[256];

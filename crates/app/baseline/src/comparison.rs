@@ -21,7 +21,8 @@ const INHERITED_ALARM: &str = "it was proved only behind an open check with the 
 const QUESTIONED_REGRESSION: &str =
     "it fails on calls that pass in the old version, unless the library forbids them";
 const UNTRACKED_POINTER: &str = "it was proved, and the analysis now loses track of a pointer";
-const LATE_PROOF: &str = "only a late pass had proved it, and the runs that reach it pass";
+const LATE_PROOF: &str =
+    "only the most precise analyses had proved it, and no run that reaches it fails";
 const UNTRIED_VIOLATION: &str =
     "it is now violated, by an input that cannot be tried on the old version";
 

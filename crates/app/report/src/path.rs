@@ -138,7 +138,7 @@ pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
             continue;
         }
         if omitted > 0 {
-            lines.push(format!("... ({omitted} repeated steps)"));
+            lines.push(format!("... ({omitted} repeated operations)"));
             omitted = 0;
         }
         let place = step.place.as_ref().map(|place| format!("{place}: ")).unwrap_or_default();

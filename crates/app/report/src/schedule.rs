@@ -182,7 +182,10 @@ pub fn lines(steps: &[ScheduledStep], all: bool) -> Vec<String> {
         format!("{mark}{file}{}: {}", step.place.line, step.text)
     };
     let mut lines = Vec::from_iter((steps.len() > shown.len()).then(|| {
-        format!("({} earlier steps are left out; --verbose shows them)", steps.len() - shown.len())
+        format!(
+            "({} earlier operations are left out; --verbose shows them)",
+            steps.len() - shown.len()
+        )
     }));
     if threads.len() > MAX_COLUMNS {
         lines.extend(shown.iter().map(|step| format!("{}: {}", step.title, text(step))));

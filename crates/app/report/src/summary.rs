@@ -49,6 +49,8 @@ pub struct Summary {
     pub found_by: Option<String>,
     /// Notes on how the configuration was applied.
     pub notes: Vec<String>,
+    /// Those of the notes and warnings that do not change what the user does next. The short answer leaves them out.
+    pub background: Vec<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
     /// The assumptions that the program itself states, a subset of `assumptions`.
@@ -161,6 +163,18 @@ impl Summary {
         }
     }
 
+    /// Adds a note that the short answer leaves out.
+    pub fn add_background_note(&mut self, text: String) {
+        self.background.push(text.clone());
+        self.notes.push(text);
+    }
+
+    /// Adds a warning that the short answer leaves out.
+    pub fn add_background_warning(&mut self, text: String) {
+        self.background.push(text.clone());
+        self.warnings.push(text);
+    }
+
     /// The counterexample that is listed first.
     pub fn violation(&self) -> Option<&Violation> {
         self.checks.iter().filter_map(CheckResult::violation).min_by_key(|it| it.priority())
@@ -203,7 +217,7 @@ impl Summary {
             check.violation().is_some() && check.fault().is_some_and(Fault::is_fatal)
         };
         if has_proofs && checks.iter().any(ends) {
-            self.notes.push(
+            self.add_background_note(
                 "an execution ends at its first undefined behaviour, so later checks may be proved \
                  only because of a violation".into(),
             );
@@ -220,7 +234,7 @@ impl Summary {
                 0 => format!("operation at {place} is"),
                 more => format!("operations at {place} and elsewhere ({more} more) are"),
             };
-            self.warnings.push(format!(
+            self.add_background_warning(format!(
                 "the proofs of the other checks assume that the unchecked {subject} harmless"
             ));
         }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The result of a run as text: diagnostics, the details that the user has asked for, and the last screen.
+//! The result of a run as text. By default it is a *short answer*, which fits one screen; a [`Style`] may ask for more.
 
 mod assumptions;
 mod change;
 mod conclusion;
+mod findings;
 mod functions;
 mod review;
 
@@ -28,8 +29,8 @@ use crate::violation::Violation;
 
 /// The limit on inputs, steps, open lines and files in a short list.
 const MAX_LINES: usize = 12;
-/// The limit on the possible violations that a short result explains.
-const MAX_POSSIBLE: usize = 3;
+/// The limit on the inputs, and on the steps, in the diagnostic of a short answer.
+const MAX_TRACE_LINES: usize = 7;
 
 /// How a result is printed.
 #[derive(Clone, Copy, Default, Debug)]
@@ -38,7 +39,7 @@ pub struct Style {
     pub quiet: bool,
     /// All checks, inputs and steps.
     pub verbose: bool,
-    /// All open checks, files and functions.
+    /// All findings in full, and all open checks, notes, assumptions, files and functions.
     pub list_open: bool,
     /// With ANSI colours.
     pub colour: bool,
@@ -118,7 +119,8 @@ impl Style {
         if self.verbose { usize::MAX } else { MAX_LINES }
     }
 
-    fn lists_open(self) -> bool {
+    /// Whether more than the short answer is printed.
+    pub fn lists_open(self) -> bool {
         self.verbose || self.list_open
     }
 }
@@ -134,16 +136,18 @@ impl Summary {
             lines.extend(self.answer(change, style));
             return lines;
         }
-        lines.extend(self.diagnostics(style));
-        let mut rest = self.after_diagnostics(style);
+        let mut diagnostics = self.diagnostics(style);
+        let mut rest = self.after_diagnostics(style, diagnostics.len());
+        lines.append(&mut diagnostics);
         escape_lines(&mut rest);
         lines.append(&mut rest);
         lines
     }
 
-    fn after_diagnostics(&self, style: Style) -> Vec<String> {
+    /// What follows the diagnostics, which have `used` so many lines.
+    fn after_diagnostics(&self, style: Style, used: usize) -> Vec<String> {
         if style.quiet {
-            return [self.warnings_and_reason(), vec![self.verdict.to_string()]].concat();
+            return [self.warnings_and_reason(style), vec![self.verdict.to_string()]].concat();
         }
         let review = Review::new(&self.checks);
         let mut lines = self.decided(style);
@@ -157,18 +161,24 @@ impl Summary {
             lines.extend(self.table());
         }
         lines.extend(self.goals.iter().flat_map(|goal| goal.lines(style.limit())));
-        lines.extend(self.conclusion(&review, style));
+        lines.extend(self.conclusion(&review, style, used + lines.len()));
         lines
     }
 
     /// The warnings, the reason for UNKNOWN, and the text of `--explain-unknown`.
-    fn warnings_and_reason(&self) -> Vec<String> {
-        let mut lines = Vec::from_iter(self.warnings.iter().map(|it| format!("Warning: {it}")));
+    fn warnings_and_reason(&self, style: Style) -> Vec<String> {
+        let mut lines = self.labelled("Warning", &self.warnings, style);
         lines.extend(self.questions.iter().flat_map(crate::questions::OpenQuestion::lines));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
         lines.extend(self.time_table());
         lines
+    }
+
+    /// A line for each of the notes or warnings `texts` that the `style` shows.
+    fn labelled(&self, label: &str, texts: &[String], style: Style) -> Vec<String> {
+        let shown = texts.iter().filter(|it| style.lists_open() || !self.background.contains(it));
+        shown.map(|text| format!("{label}: {text}")).collect()
     }
 
     /// The violated checks, the most important first.
@@ -177,8 +187,14 @@ impl Summary {
         violated.sorted_by_key(|check| check.violation().map(Violation::priority)).collect()
     }
 
-    /// The violations that have not been printed, and then the possible violations with the fewest needs.
+    /// The violations that have not been printed, and then the possible violations with the fewest needs. A short
+    /// answer has only the first of these.
     pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
+        if !style.lists_open() && !style.quiet {
+            let violated = self.findings_by_cause().first().map(|finding| finding.first);
+            let worst = violated.or_else(|| Some(self.possible().first()?.0));
+            return worst.map(|check| check.diagnostic(style)).unwrap_or_default();
+        }
         let (mut lines, mut printed) = (Vec::new(), self.printed.clone());
         for check in self.violated() {
             if printed.contains(check) {
@@ -187,8 +203,7 @@ impl Summary {
                 lines.extend(printed.add(check, style));
             }
         }
-        let most = if style.lists_open() { usize::MAX } else { MAX_POSSIBLE };
-        for (check, _) in self.possible().into_iter().take(most) {
+        for (check, _) in self.possible() {
             lines.extend(check.diagnostic(style));
         }
         lines
@@ -306,12 +321,12 @@ impl CheckResult {
         if violation.further > 0 {
             steps.insert(
                 steps.len().saturating_sub(1),
-                format!("... ({} further steps)", violation.further),
+                format!("... ({} further operations)", violation.further),
             );
         }
         if steps.len() > 1 {
             lines.extend(tail(
-                if style.verbose { "Steps:" } else { "Steps that matter:" },
+                if style.verbose { "Path:" } else { "Path, as far as it matters:" },
                 &steps,
                 style,
             ));
@@ -393,7 +408,8 @@ fn sparse_text<'a>(
 
 /// A title and the last items of a list; nothing for an empty list.
 fn tail(title: &str, items: &[String], style: Style) -> Vec<String> {
-    let omitted = items.len().saturating_sub(style.limit());
+    let most = if style.lists_open() { style.limit() } else { MAX_TRACE_LINES };
+    let omitted = items.len().saturating_sub(most);
     let title = (!items.is_empty()).then(|| title.to_owned());
     let gap = (omitted > 0).then(|| format!("  ... ({omitted} earlier; all with --verbose)"));
     title

@@ -75,10 +75,10 @@ impl Efforts {
         self.search_steps_at_decision.get(&check).copied()
     }
 
-    /// The name of the latest pass, if it has not ended.
-    pub(crate) fn unfinished_pass(&self) -> Option<&'static str> {
-        let latest = self.all.iter().rfind(|effort| effort.pass.is_some())?;
-        latest.pass.filter(|_| !latest.has_pass_ended)
+    /// Whether the latest pass has not ended.
+    pub(crate) fn has_unfinished_pass(&self) -> bool {
+        let latest = self.all.iter().rfind(|effort| effort.pass.is_some());
+        latest.is_some_and(|latest| !latest.has_pass_ended)
     }
 
     /// The CPU time of all stages other than abstract interpretation.

@@ -42,7 +42,7 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bo
     }
     if let Outlook { passes: (ended, wanted @ 1..), search_time, .. } = results.ledger.outlook {
         let percent = 100.0 * search_time.div_duration_f64(results.limits.cpu_time());
-        lines.push(format!("Abstract interpretation: {ended} of {wanted} passes"));
+        lines.push(format!("Search for proofs: {ended} of {wanted} precision levels"));
         lines.push(format!(
             "Search for bugs: {:.2} s, {percent:.0} % of the CPU time",
             search_time.as_secs_f64()
@@ -50,7 +50,7 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bo
     }
     lines.extend(spills(results));
     if is_from_checks {
-        lines.push("Try: the next steps under the open lines".into());
+        lines.push("Try: what is advised under the open lines".into());
     } else {
         lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
     }
@@ -97,27 +97,30 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
     if limit == Some(&stall()) {
         let note =
             "the run ended since nothing has improved for a while; --timelimit 10min asks for more";
-        summary.notes.push(note.into());
-    } else {
-        summary.notes.extend(more_time(&ledger.outlook, limit));
+        summary.add_background_note(note.into());
+    } else if let Some(note) = more_time(&ledger.outlook, limit) {
+        match summary.violation() {
+            Some(_) => summary.add_background_note(note),
+            None => summary.notes.push(note),
+        }
     }
     let has_stopped_on_purpose = request.stop_on_fail && ledger.violations > 0;
     let failure = ledger.outlook.failure_of_passes.as_ref();
     if let Some(failure) = failure {
-        summary.unfinished = Some(format!("abstract interpretation has ended early: {failure}"));
-    } else if let Some(pass) = ledger.efforts.unfinished_pass()
+        summary.unfinished = Some(format!("the search for proofs has ended early: {failure}"));
+    } else if ledger.efforts.has_unfinished_pass()
         // The first pass analyses each function apart, and the second is over the whole program.
         && ledger.outlook.passes.0 <= 1
         && !has_stopped_on_purpose
     {
-        summary.unfinished = Some(format!(
-            "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
-        ));
+        summary.unfinished = Some(
+            "the analysis of the whole program did not end, so open lines may be unexamined".into(),
+        );
     } else if (ledger.is_outline || matches!(ledger.outlook.passes, (0, 1..)))
         && !has_stopped_on_purpose
     {
         summary.unfinished =
-            Some("the run ended before abstract interpretation began; raise the limit".into());
+            Some("the run ended before the search for proofs began; raise the limit".into());
     }
     let (reached, all) = summary.runs.as_ref().map_or((0, 0), |runs| runs.reached_and_all());
     let lacks_samples =
@@ -129,7 +132,7 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
     } else if summary.unfinished.is_none() || failure.is_some() {
         return;
     } else if limit == Some(&Stop::StepLimit) {
-        "give it more steps with --steplimit, or verify a part with --function NAME."
+        "raise --steplimit, or verify a part with --function NAME."
     } else {
         "give it more time with --timelimit, or verify a part with --function NAME."
     };
@@ -144,13 +147,12 @@ fn more_time(outlook: &Outlook, limit: Option<&Stop>) -> Option<String> {
     } else {
         "a longer --timelimit"
     };
-    let (ended, wanted) = outlook.passes;
     let mut gains = Vec::new();
     if outlook.are_passes_gaining {
-        gains.push(format!("abstract interpretation has completed {ended} of its {wanted} passes"));
+        gains.push("lines were still being proved");
     }
     if outlook.is_coverage_growing {
-        gains.push("the fuzzer was still reaching new code".into());
+        gains.push("the search for bugs was still reaching new code");
     }
     (outlook.is_beyond_search && !gains.is_empty())
         .then(|| format!("{more} may decide more: {}", gains.join(", and ")))

@@ -190,7 +190,7 @@ impl Observer for Monitor {
     }
 
     fn pass_ended(&self, stage: &str, passes: usize) {
-        self.lock().status = format!("{stage}: pass {passes} has ended");
+        self.lock().status = format!("{stage}: precision level {passes} has ended");
     }
 
     fn inspect(&self, stage: &str, program: &Program, engine: &dyn Engine) {

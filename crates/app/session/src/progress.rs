@@ -40,7 +40,7 @@ impl StageProgress {
                 self.unrolled = *bound;
                 self.last = format!("loops are unrolled {bound} times");
             }
-            Progress::Interpreting { pass } => self.last = format!("pass {pass}"),
+            Progress::Interpreting { pass } => self.last = format!("precision level '{pass}'"),
             Progress::Interpreted { .. } | Progress::Convergence(_) => {}
             Progress::FinalQuery => {
                 self.last = format!("loops are unrolled {} times, completely", self.unrolled);

@@ -245,7 +245,8 @@ pub struct Request {
     /// Write the result as a SARIF log to a file, in addition to the printed result.
     #[arg(long, value_name = "FILE", help_heading = "Output")]
     pub write_sarif: Option<PathBuf>,
-    /// Print all open checks and assumptions, and the counts of all files and functions.
+    /// Print the whole result: each violation as it is found, all open checks, notes and assumptions, and the counts
+    /// of all files and functions.
     #[arg(long, help_heading = "Output")]
     pub list_open: bool,
     /// A directory that keeps the result, the invariants and the test cases of a run, so that the run after an

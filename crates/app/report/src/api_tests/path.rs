@@ -55,7 +55,7 @@ fn repeated_iterations_are_elided() {
                      if (s == 499500) reach_error();\n}",
     );
     assert!(
-        lines.len() < 20 && lines.iter().any(|line| line.ends_with("repeated steps)")),
+        lines.len() < 20 && lines.iter().any(|line| line.ends_with("repeated operations)")),
         "{lines:#?}"
     );
     assert!(lines.contains(&"t.c:4:32: s += i   (s = 499500)".to_string()), "{lines:#?}");

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The *standing* assumptions, which the short output only counts.
+//! The *general* assumptions, which the short answer does not list.
 //!
 //! "argc is at least 1" is a statement about the system, and the same for every program that has
 //! arguments. "The comparator of 'qsort' defines a total order" is a statement about the user's
-//! code. An assumption that is not listed here is always printed.
+//! code.
 
-/// The first words of each standing assumption.
-const STANDING: [&str; 20] = [
+/// The first words of each general assumption.
+const GENERAL: [&str; 20] = [
     // Addresses.
     "all objects of an execution, also the freed ones, fit into the address space",
     "a pointer past the end of an object never equals ",
@@ -33,11 +33,11 @@ const STANDING: [&str; 20] = [
     "the C library behaves like one of ",
 ];
 
-/// The words after the name of a function in a further standing assumption.
+/// The words after the name of a function in a further general assumption.
 const RESULT_OF_GLIBC: &str = "' returns the values that it has with GCC and glibc";
 
 /// Whether an assumption describes the compiler, the C library or the system, and not the program.
-pub(super) fn is_standing(assumption: &str) -> bool {
-    STANDING.iter().any(|start| assumption.starts_with(start))
+pub(super) fn is_general(assumption: &str) -> bool {
+    GENERAL.iter().any(|start| assumption.starts_with(start))
         || assumption.contains(RESULT_OF_GLIBC)
 }

@@ -1,36 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The last screen of the output: what is violated, proved and open, and what to do next.
+//! The end of the output: what is violated, proved and open, and what to do next.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
 use super::Style;
-use super::assumptions::is_standing;
-use super::review::wrap;
-use crate::checks::{Cause, CheckResult};
+use super::assumptions::is_general;
+use crate::checks::Cause;
 use crate::count;
 use crate::review::{LineCounts, Review};
 use crate::root_cause::Finding;
-use crate::runs::Priority;
-use crate::source::Excerpt;
 use crate::summary::Summary;
+use crate::verdict::VerdictLine;
 
-/// The number of lines to which the list of violations may fill the screen.
-const SCREEN_LINES: usize = 30;
-/// The number of violations that are listed however full the screen is.
-const MIN_VIOLATIONS: usize = 5;
+/// The number of lines to which the list of findings may fill a short answer.
+const SCREEN_LINES: usize = 40;
 /// Up to so many open lines are listed one by one, in place of their causes.
 const FEW_OPEN_LINES: usize = 6;
-/// The number of places with open lines, and of missing facts, that are named.
+/// The number of places with open lines that are named.
 const MAX_PLACES: usize = 3;
-/// The most characters of source text in one line.
-const MAX_QUOTED: usize = 40;
 
 /// A function with open lines, or an operation that blocks some lines.
 struct Place {
-    /// The location, followed by what is there.
+    /// The function and its file, or the location.
     label: String,
     open_lines: usize,
     /// The most frequent cause of those lines.
@@ -38,91 +32,52 @@ struct Place {
 }
 
 impl Summary {
-    /// The lines of the last screen, which ends with the verdict.
-    pub(super) fn conclusion(&self, review: &Review<'_>, style: Style) -> Vec<String> {
+    /// The last lines, which end with the verdict. The output before them has `used` so many lines.
+    pub(super) fn conclusion(&self, review: &Review<'_>, style: Style, used: usize) -> Vec<String> {
+        let (total, places, is_full) = (review.total(), places(review), style.lists_open());
+        let has_many_open = total.open > FEW_OPEN_LINES;
+        // While many lines are open, nobody relies on the proofs.
+        let qualifies_proofs = is_full || !has_many_open;
         let mut lines =
             Vec::from_iter(self.unfinished.iter().map(|it| format!("Incomplete: {it}")));
-        let (total, places) = (review.total(), places(review));
-
-        let mut rest =
-            Vec::from_iter(totals("Lines with checks", total).filter(|_| !self.lacks_checks));
-        if total.open > FEW_OPEN_LINES {
-            rest.extend(totals("Of these, with indexed accesses or copies", review.indexed));
+        lines.extend(totals("Lines with checks", total).filter(|_| !self.lacks_checks));
+        if has_many_open {
+            lines.extend(totals("Of these, with indexed accesses or copies", review.indexed));
         }
-        if !style.lists_open() {
-            rest.extend(open_lines(review, &places));
+        if is_full {
+            lines.extend(missing_facts(review).into_iter().filter(|_| has_many_open));
+        } else if !has_many_open {
+            lines.extend(review.groups.iter().flat_map(|it| it.entries(FEW_OPEN_LINES, style)));
+        } else if self.violation().is_none() && self.unfinished.is_none() {
+            lines.push(most_open(&places));
         }
-        if total.open > FEW_OPEN_LINES {
-            rest.extend(missing_facts(review, style));
+        lines.extend(super::functions::lines(&self.functions, style));
+        let runs =
+            self.runs.iter().filter(|it| is_full || !has_many_open || !it.samples.is_empty());
+        lines.extend(runs.flat_map(|it| it.text(&self.checks, is_full)));
+        if qualifies_proofs {
+            lines.extend(self.scope());
         }
-        rest.extend(super::functions::lines(&self.functions, style));
-        rest.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
-        rest.extend(self.scope());
-        rest.extend(self.notes.iter().map(|note| format!("Note: {note}")));
-        rest.extend(self.assumed(style));
-        if style.lists_open() || !self.statistics.is_empty() {
-            rest.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
+        lines.extend(self.labelled("Note", &self.notes, style));
+        if qualifies_proofs {
+            lines.extend(self.assumed(style));
         }
-        rest.extend(self.warnings_and_reason());
-        if let Some(step) = self.next_step(review, &places) {
-            rest.extend(wrap("", &format!("Next: {step}")));
+        if is_full || !self.statistics.is_empty() {
+            lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
         }
-        rest.push(self.verdict.to_string());
-
-        let room = SCREEN_LINES.saturating_sub(lines.len() + rest.len());
-        lines.extend(self.violations(if style.lists_open() { usize::MAX } else { room }));
-        lines.extend(rest);
-        lines
+        lines.extend(self.warnings_and_reason(style));
+        lines.extend(self.next_step(review, &places).map(|step| format!("Next: {step}")));
+        lines.push(self.verdict.to_string());
+        let room = SCREEN_LINES.saturating_sub(used + lines.len());
+        [self.list_of_findings(style, room), lines].concat()
     }
 
-    /// A heading and one entry for each finding, the most important first, in about `room` lines.
-    pub(super) fn violations(&self, room: usize) -> Vec<String> {
-        let describe = |check: &CheckResult| {
-            let reproducer = check.violation().and_then(|it| it.reproducer.as_ref());
-            let needs_failure = reproducer.is_some_and(|it| it.failing_call.is_some());
-            let needs_signal = reproducer.is_some_and(|it| it.priority == Priority::AfterSignal);
-            let condition = if needs_failure {
-                ", after a failed call"
-            } else if needs_signal {
-                ", after a signal"
-            } else {
-                ""
-            };
-            let (place, text) = (&check.source.location, quote(&check.source));
-            format!("  {place}: {} in {text}{condition}", check.description())
-        };
-        let mut findings = self.findings_by_cause();
-        findings.dedup_by(|next, one| {
-            next.others.is_empty() && describe(next.first) == describe(one.first)
-        });
-        let mut lines = Vec::from_iter(heading(&findings));
-        let mut omitted = 0;
-        for (position, finding) in findings.iter().enumerate() {
-            // The count of the omitted entries takes a line too.
-            let fits = lines.len() + 1 < room || omitted == 0 && position + 1 == findings.len();
-            // No diagnostic has shown the other lines of a finding.
-            if position < MIN_VIOLATIONS || fits || !finding.others.is_empty() {
-                lines.push(describe(finding.first));
-                lines.extend(other_lines(finding));
-            } else {
-                omitted += 1;
-            }
-        }
-        if omitted > 0 {
-            lines.push(format!("  ... and {omitted} more, which are explained above"));
-        }
-        lines
-    }
-
-    /// The assumptions that are particular to the program, and one line for the standing ones.
+    /// The assumptions. A short answer has those that are particular to the program, and for a proof one line for the others.
     fn assumed(&self, style: Style) -> Vec<String> {
-        let is_listed = |text: &&String| style.lists_open() || !is_standing(text);
-        let listed = self.assumptions.iter().filter(is_listed);
+        let listed = self.assumptions.iter().filter(|text| style.lists_open() || !is_general(text));
         let mut lines = Vec::from_iter(listed.map(|text| format!("Assumed: {text}")));
-        let standing = self.assumptions.len() - lines.len();
-        if standing > 0 {
-            let count = count(standing, "standing assumption");
-            lines.push(format!("Assumed: {count} about C and the system (see --verbose)"));
+        if lines.len() < self.assumptions.len() && self.verdict == VerdictLine::True {
+            lines.push("Assumed: the compiler, the C library and the system behave as usual; --list-open says how".into());
         }
         lines
     }
@@ -140,7 +95,7 @@ impl Summary {
             // Reviewed lines need no further step.
             return self.suggestion.clone().filter(|_| review.total().reviewed == 0);
         };
-        if review.total().open <= FEW_OPEN_LINES {
+        if review.total().open <= FEW_OPEN_LINES || !self.possible().is_empty() {
             return Some(first.cause.next_step.into());
         }
         if let Some(draft) = self.drafts.first() {
@@ -153,50 +108,18 @@ impl Summary {
         if let Some(step) = &self.suggestion {
             return Some(step.clone());
         }
-        if !review.missing_facts().is_empty() {
-            return Some("decide whether the first missing fact holds; --list-open shows where it was lost. State \
-                 a range with cpa_global_invariant or cpa_type_invariant, which check each store.".into());
+        if let Some(it) = review.missing_facts().first() {
+            return Some(format!(
+                "decide whether {}; that would prove {}, such as {}. State a range with cpa_global_invariant \
+                 or cpa_type_invariant, which check each store.",
+                it.fact,
+                count(it.lines.len(), "line"),
+                it.lines[0]
+            ));
         }
-        Some(format!("at the first place above, {}", places.first()?.cause.next_step))
+        let Place { label, cause, .. } = places.first()?;
+        Some(format!("at {label}, {}: {}", cause.title, cause.next_step))
     }
-}
-
-/// Counts the findings: all of them, and each kind if there are several kinds.
-fn heading(findings: &[Finding<'_>]) -> Option<String> {
-    let violations = findings.iter().map(|finding| 1 + finding.others.len()).sum();
-    let mut text = count(violations, "violation");
-    if findings.len() < violations {
-        text += &format!(" with {}", count(findings.len(), "cause"));
-    }
-    let priorities = findings.iter().filter_map(|it| Some(it.first.violation()?.priority()));
-    let mut kinds = BTreeMap::from_iter(priorities.counts());
-    if kinds.len() > 1 {
-        kinds.entry(Priority::FromInput).or_default();
-        let describe = |(priority, number): (Priority, usize)| match priority {
-            Priority::FromInput if number == 1 => "1 crash from input".into(),
-            Priority::FromInput => format!("{number} crashes from input"),
-            Priority::AfterFailedCall => format!("{number} after a failed call"),
-            Priority::AfterSignal => format!("{number} after a signal"),
-            Priority::WithoutTestCase => format!("{number} with an error path"),
-            Priority::Survived => format!("{number} that the run survives"),
-        };
-        text += &format!(" ({})", kinds.into_iter().map(describe).join(", "));
-    }
-    (violations > 0).then(|| text + ":")
-}
-
-/// The places of the violations beneath the first one of a finding.
-fn other_lines(finding: &Finding<'_>) -> Vec<String> {
-    let mut files = BTreeMap::<_, BTreeSet<_>>::new();
-    for at in finding.others.iter().map(|check| &check.source.location) {
-        files.entry(&at.file).or_default().insert(at.line);
-    }
-    let mut places =
-        files.iter().map(|(file, lines)| format!("{file}:{}", lines.iter().join(", ")));
-    if files.is_empty() {
-        return Vec::new();
-    }
-    wrap("    ", &format!("{}: {}", finding.role(), places.join("; ")))
 }
 
 /// The line with the numbers of proved, dead, violated and open lines; `None` if no line has a check.
@@ -218,21 +141,15 @@ fn totals(title: &str, counts: LineCounts) -> Option<String> {
     Some(text)
 }
 
-/// The open lines if they are few, and otherwise the places that have most of them.
-fn open_lines(review: &Review<'_>, places: &[Place]) -> Vec<String> {
-    if review.total().open <= FEW_OPEN_LINES {
-        let groups = review.groups.iter();
-        return groups.flat_map(|group| group.entries(FEW_OPEN_LINES, Style::default())).collect();
-    }
-    let mut lines = vec!["Most open lines (all with --list-open):".to_owned()];
-    for Place { label, open_lines, cause } in places.iter().take(MAX_PLACES) {
-        lines.push(format!("  {label}: {} where {}", count(*open_lines, "line"), cause.title));
-    }
-    lines
+/// The line that names the places with the most open lines.
+fn most_open(places: &[Place]) -> String {
+    let describe = |place: &Place| format!("{} ({})", place.label, place.open_lines);
+    let named = places.iter().take(MAX_PLACES).map(describe).join(", ");
+    format!("Most open lines: {named}; all with --list-open")
 }
 
 /// The facts that would close most lines, and the numbers of lines of minor interest.
-fn missing_facts(review: &Review<'_>, style: Style) -> Vec<String> {
+fn missing_facts(review: &Review<'_>) -> Vec<String> {
     let (facts, minor) = (review.missing_facts(), review.minor_lines());
     let mut lines = Vec::new();
     if !facts.is_empty() {
@@ -240,7 +157,7 @@ fn missing_facts(review: &Review<'_>, style: Style) -> Vec<String> {
             "Missing facts, each with the lines that were proved when it was assumed:".to_owned(),
         );
     }
-    for it in facts.iter().take(if style.lists_open() { usize::MAX } else { MAX_PLACES }) {
+    for it in facts {
         lines.push(format!(
             "  {}: {}, such as {}",
             it.fact,
@@ -272,7 +189,7 @@ fn places(review: &Review<'_>) -> Vec<Place> {
             let label = if let Some(blocker) = check.doubt().and_then(|it| it.blocker.as_ref()) {
                 blocker.clone()
             } else if let Some(function) = check.function_name() {
-                format!("{}, function `{function}`", location.file)
+                format!("`{function}` in {}", location.file)
             } else {
                 location.to_string()
             };
@@ -285,13 +202,4 @@ fn places(review: &Review<'_>) -> Vec<Place> {
     };
     let places = causes.into_iter().filter_map(place);
     places.sorted_by_key(|place| Reverse(place.open_lines)).collect()
-}
-
-/// The start of an excerpt, in backquotes.
-fn quote(source: &Excerpt) -> String {
-    let text = source.text();
-    match text.char_indices().nth(MAX_QUOTED) {
-        Some((end, _)) => format!("`{}...`", &text[..end]),
-        None => format!("`{text}`"),
-    }
 }

@@ -125,7 +125,7 @@ impl Session {
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
             summary.notes.push(format!(
-                "the self-check accepted {passes} of the passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
+                "the self-check accepted {passes} of the precision levels of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
             ));
             if Schedule::of(config)?.engines.iter().any(|stage| stage.config.explores_module()) {
                 summary.notes.push(
@@ -297,7 +297,9 @@ mod tests {
         assert!(text.contains("most often because an index") && !text.contains("limit"), "{text}");
 
         ledger.outlook.is_coverage_growing = true;
-        assert!(output(&ledger).contains("a longer --timelimit may decide more: the fuzzer"));
+        assert!(
+            output(&ledger).contains("a longer --timelimit may decide more: the search for bugs")
+        );
     }
 
     #[test]

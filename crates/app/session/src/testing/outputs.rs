@@ -238,15 +238,20 @@ impl Results<'_> {
                 self.checked.location(check.span)
             ));
         }
-        for (&span, finding) in &campaign.warnings {
+        for (position, (&span, finding)) in campaign.warnings.iter().enumerate() {
             let origin =
                 finding.failure.related.first().map(|&(span, _)| self.checked.location(span));
-            summary.warnings.push(format!(
+            let text = format!(
                 "a run uses an uninitialized value at {}{}, which only --checks uninitialized counts as a violation: {}",
                 self.checked.location(span),
                 origin.map(|origin| format!(" (from {origin})")).unwrap_or_default(),
                 findings::commands(finding, self.caller).join("; ")
-            ));
+            );
+            if position == 0 && summary.violation().is_none() {
+                summary.warnings.push(text);
+            } else {
+                summary.add_background_warning(text);
+            }
         }
         for finding in &campaign.unlisted {
             summary.warnings.push(format!(
