@@ -18,6 +18,8 @@ pub enum Behaviour {
     MapsCode,
     /// It provides memory that other processes may change at any time.
     SharesMemory,
+    /// It changes nothing but whether such memory is there.
+    OnlyDetaches,
     /// It keeps memory of the program, which the library may write at any later time. It runs no code of the program.
     WritesLater,
     /// The pointers that it returns or stores lead to memory of the library.

@@ -78,6 +78,11 @@ impl Construct {
         self.has_behaviour(Behaviour::CallsMeanwhile)
     }
 
+    /// Whether the construct is a call that only removes memory which is shared with other processes.
+    pub fn only_detaches(&self) -> bool {
+        self.has_behaviour(Behaviour::OnlyDetaches)
+    }
+
     /// Whether the construct is a call that is known to release no block of the heap.
     pub fn releases_no_block(&self) -> bool {
         self.has_behaviour(Behaviour::ReleasesNoBlock)

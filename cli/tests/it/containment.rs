@@ -88,13 +88,29 @@ int main(void) {
 }
 
 #[test]
+fn an_alternate_stack_is_unsupported_if_nothing_checks_it() {
+    let program = "#include <assert.h>
+#include <signal.h>
+static char spare[65536];
+static void handle(int number) {}
+int main(void) {
+  sigaltstack(&(stack_t){.ss_sp = spare, .ss_size = sizeof spare}, 0);
+  sigaction(SIGINT, &(struct sigaction){.sa_handler = handle, .sa_flags = SA_ONSTACK}, 0);
+  assert(1);
+}";
+    let text = output(program, &["--checks", "assertions"]);
+    assert!(text.contains("Verification result: UNKNOWN"), "{text}");
+}
+
+#[test]
 fn the_removal_of_shared_memory_concerns_only_its_accesses() {
     assert_open_lines(
         "#include <sys/shm.h>
 int main(void) {
   char *shared = shmat(1, 0, 0);
-  shmdt(shared);
-  count();
+  *shared = 1; // OPEN
+  shmdt(shared); // OPEN
+  *shared = 2; // OPEN
   return *shared; // OPEN
 }",
     );

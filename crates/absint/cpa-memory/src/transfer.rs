@@ -358,7 +358,9 @@ impl Transfer<'_, '_> {
                 return Err(Infeasible);
             }
         }
-        if let Construct::Trap(_) = construct {
+        // With fields, shared memory is reached only by wild pointers, and each access through one raises alarms.
+        if matches!(construct, Construct::Trap(_)) || construct.only_detaches() && heap.has_fields()
+        {
             return Ok(());
         }
         if Interference::is_start(construct) {

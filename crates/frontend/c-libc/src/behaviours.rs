@@ -18,6 +18,7 @@ const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::LinksCode, Behaviour::LinksCode),
     (Fact::MapsCode, Behaviour::MapsCode),
     (Fact::SharesMemory, Behaviour::SharesMemory),
+    (Fact::OnlyDetaches, Behaviour::OnlyDetaches),
     (Fact::YieldsOwnMemory, Behaviour::YieldsOwnMemory),
     (Fact::ReleasesNoBlock, Behaviour::ReleasesNoBlock),
     (Fact::CallsMeanwhile, Behaviour::CallsMeanwhile),

@@ -55,8 +55,7 @@ semctl(set, number, command, ... argument): returns -1..;
 shmget(key, size, flags): returns -1..
 shmat(id, address, flags): returns any;
     when address != 0 { unsupported "a mapping at a fixed address" }
-# It removes only what `shmat` has mapped, and each access to that stays open.
-shmdt(address): returns -1..0
+shmdt(address): unsupported "the removal of a mapping"
 
 # Message queues. O_CREAT is 64 and SIGEV_THREAD is 2.
 mq_open(name, flags, ...): reads string name; returns -1..; changes descriptors;

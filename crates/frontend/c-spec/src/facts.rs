@@ -96,6 +96,8 @@ facts! {
     MapsCode,
     /// Provides memory that other processes may change at any time.
     SharesMemory,
+    /// Changes nothing but whether such memory is there.
+    OnlyDetaches,
     /// Returns and stores only pointers to memory of the library, or to what an unsupported call has been given.
     YieldsOwnMemory,
     /// Releases no block of the heap that the program may know, although some of its calls are unsupported.

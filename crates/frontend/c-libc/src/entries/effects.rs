@@ -219,13 +219,15 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     }
 
     /// Emits an unsupported edge if `clause` has an effect that the analyses cannot represent, such
-    /// as memory that the library writes later or a callback that runs concurrently.
+    /// as memory that the library writes later or a callback that runs concurrently. A stack for signals may have a model instead.
     fn refuse_what_is_not_modelled(&mut self, clause: &Clause) -> Option<()> {
         let (pointer, reason) = match clause {
-            // The library itself has handlers only for threads.
+            // The library itself has handlers only for threads. The model of the stack needs its open check.
             Clause::Keeps(Keeping::Writable(place))
                 if Fact::SetsSignalStack.holds_for(self.name)
-                    && !self.links_model(Fact::CreatesThread) =>
+                    && !self.links_model(Fact::CreatesThread)
+                    && (self.out.is_checked(Fault::UncheckedCall)
+                        || !self.links_model(Fact::InstallsHandler)) =>
             {
                 return self.note_signal_stack(&place.pointer);
             }

@@ -52,7 +52,7 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// Whether `at` is a member of a `struct obstack` that is cast to `void *`. The macro `obstack_free` tests in this way
+    /// Whether `at` is a member of GNU's `struct obstack` that is cast to `void *`. The macro `obstack_free` tests in this way
     /// whether a pointer lies in the current chunk. That compares addresses, and is meant for pointers into other chunks too.
     fn is_bound_of_chunk(&self, at: ExprRef) -> bool {
         let unit = self.unit();
@@ -61,7 +61,10 @@ impl<'a> Lower<'a> {
             && let Type::Pointer(pointee) = unit.type_of(object)
             && let Type::Record(record) = *pointee
         {
-            return unit.records()[record].tag.as_deref() == Some("obstack")
+            let record = &unit.records()[record];
+            let mut members = record.members.iter().flatten();
+            return record.tag.as_deref() == Some("obstack")
+                && members.any(|member| member.name.as_deref() == Some("object_base"))
                 && matches!(unit.type_of(at), Type::Pointer(to) if *to == Type::Void);
         }
         false
