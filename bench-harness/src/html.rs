@@ -88,9 +88,9 @@ fn data(matrix: &Matrix) -> Result<String> {
     let (statistics, mut logs, mut rows) = (matrix.statistics(), Logs::default(), Vec::new());
     for Row { task, category, property, expected, cells } in &matrix.rows {
         let cells = cells.iter().zip(&matrix.columns).map(|(record, column)| {
-            let Record { status, verdict, cpu_s, wall_s, memory_bytes, reason, log, .. } =
-                record.as_ref()?;
-            let own = &record.as_ref()?.statistics;
+            let record = record.as_ref()?;
+            let Record { status, verdict, cpu_s, wall_s, memory_bytes, reason, log, .. } = record;
+            let own = &record.statistics;
             let values = statistics.iter().map(|&label| own.get(label).copied()).collect();
             let log = log.as_ref().and_then(|log| logs.add(&column.folder.join(to_path(log))));
             Some(Cell(

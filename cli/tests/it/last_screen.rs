@@ -93,6 +93,37 @@ fn many_open_lines_are_summarised_by_their_places() {
 }
 
 #[test]
+fn a_violation_keeps_the_assumption_that_permits_its_input() {
+    let open = "  sum ^= *unknown();\n".repeat(7);
+    let program = format!(
+        "int input(void), *unknown(void), sum;\nint main(void) {{\n  sum = 1 / input();\n{open}}}"
+    );
+    let text = output(&program, &["--steplimit", "300M"]);
+    assert!(
+        text.contains("7 open") && text.contains("Assumed: 'input', 'unknown' have no body"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_write_is_worse_than_a_read() {
+    let program = "int input(void), table[4];\nint main(void) {\nint old = table[input()];\ntable[input()] = old;\n}";
+    let text = output(program, &[]);
+    assert!(
+        text.starts_with("error[out-of-bounds-write]") && text.contains("violation at p.c:4:1"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_proof_of_mostly_dead_code_asks_for_a_harness() {
+    let program =
+        "static int *rows;\nvoid clear(void) {\nif (!rows) return;\nrows[0] = 0;\nrows[1] = 0;\n}";
+    let text = output(program, &["--function", "clear"]);
+    assert!(text.contains("Next: the guessed inputs leave most lines dead"), "{text}");
+}
+
+#[test]
 fn only_the_general_assumptions_are_left_out() {
     let program = r#"#include <stdlib.h>
 #include <string.h>

@@ -31,6 +31,8 @@ use crate::violation::Violation;
 const MAX_LINES: usize = 12;
 /// The limit on the inputs, and on the steps, in the diagnostic of a short answer.
 const MAX_TRACE_LINES: usize = 7;
+/// The limit on the characters of each.
+const MAX_TRACE_WIDTH: usize = 240;
 
 /// How a result is printed.
 #[derive(Clone, Copy, Default, Debug)]
@@ -147,7 +149,7 @@ impl Summary {
     /// What follows the diagnostics, which have `used` so many lines.
     fn after_diagnostics(&self, style: Style, used: usize) -> Vec<String> {
         if style.quiet {
-            return [self.warnings_and_reason(style), vec![self.verdict.to_string()]].concat();
+            return [self.warnings_and_reason(true), vec![self.verdict.to_string()]].concat();
         }
         let review = Review::new(&self.checks);
         let mut lines = self.decided(style);
@@ -166,8 +168,8 @@ impl Summary {
     }
 
     /// The warnings, the reason for UNKNOWN, and the text of `--explain-unknown`.
-    fn warnings_and_reason(&self, style: Style) -> Vec<String> {
-        let mut lines = self.labelled("Warning", &self.warnings, style);
+    fn warnings_and_reason(&self, with_background: bool) -> Vec<String> {
+        let mut lines = self.labelled("Warning", &self.warnings, with_background);
         lines.extend(self.questions.iter().flat_map(crate::questions::OpenQuestion::lines));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
@@ -175,9 +177,9 @@ impl Summary {
         lines
     }
 
-    /// A line for each of the notes or warnings `texts` that the `style` shows.
-    fn labelled(&self, label: &str, texts: &[String], style: Style) -> Vec<String> {
-        let shown = texts.iter().filter(|it| style.lists_open() || !self.background.contains(it));
+    /// A line for each of the notes or warnings `texts`.
+    fn labelled(&self, label: &str, texts: &[String], with_background: bool) -> Vec<String> {
+        let shown = texts.iter().filter(|it| with_background || !self.background.contains(it));
         shown.map(|text| format!("{label}: {text}")).collect()
     }
 
@@ -191,9 +193,7 @@ impl Summary {
     /// answer has only the first of these.
     pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
         if !style.lists_open() && !style.quiet {
-            let violated = self.findings_by_cause().first().map(|finding| finding.first);
-            let worst = violated.or_else(|| Some(self.possible().first()?.0));
-            return worst.map(|check| check.diagnostic(style)).unwrap_or_default();
+            return self.worst().map(|check| check.diagnostic(style)).unwrap_or_default();
         }
         let (mut lines, mut printed) = (Vec::new(), self.printed.clone());
         for check in self.violated() {
@@ -211,11 +211,14 @@ impl Summary {
 
     /// What was checked, and for which target.
     pub(crate) fn scope(&self) -> Vec<String> {
-        let Some(model) = self.data_model else { return Vec::new() };
+        let checked = format!("Checked: {}", self.checked.join(", "));
+        self.target().map(|target| vec![checked, target]).unwrap_or_default()
+    }
+
+    fn target(&self) -> Option<String> {
         let wraps = if self.wraps { "; signed overflow wraps around" } else { "" };
         let dialect = self.dialect.map(|dialect| format!(" ({dialect})")).unwrap_or_default();
-        let target = format!("Target: {}{dialect}{wraps}", model.properties().join(", "));
-        vec![format!("Checked: {}", self.checked.join(", ")), target]
+        Some(format!("Target: {}{dialect}{wraps}", self.data_model?.properties().join(", ")))
     }
 
     /// The decided and the reviewed checks, if the output is verbose.
@@ -408,13 +411,24 @@ fn sparse_text<'a>(
 
 /// A title and the last items of a list; nothing for an empty list.
 fn tail(title: &str, items: &[String], style: Style) -> Vec<String> {
-    let most = if style.lists_open() { style.limit() } else { MAX_TRACE_LINES };
+    let (most, width) = if style.lists_open() {
+        (style.limit(), usize::MAX)
+    } else {
+        (MAX_TRACE_LINES, MAX_TRACE_WIDTH)
+    };
     let omitted = items.len().saturating_sub(most);
     let title = (!items.is_empty()).then(|| title.to_owned());
     let gap = (omitted > 0).then(|| format!("  ... ({omitted} earlier; all with --verbose)"));
     title
         .into_iter()
         .chain(gap)
-        .chain(items[omitted..].iter().map(|item| format!("  {item}")))
+        .chain(items[omitted..].iter().map(|item| format!("  {}", abridged(item, width))))
         .collect()
+}
+
+/// The first `most` characters of a `text`, and dots for the rest.
+fn abridged(text: &str, most: usize) -> String {
+    text.char_indices()
+        .nth(most)
+        .map_or_else(|| text.into(), |(end, _)| format!("{}...", &text[..end]))
 }

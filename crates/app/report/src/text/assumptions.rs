@@ -6,7 +6,7 @@
 //! code.
 
 /// The first words of each general assumption.
-const GENERAL: [&str; 20] = [
+const GENERAL: [&str; 19] = [
     // Addresses.
     "all objects of an execution, also the freed ones, fit into the address space",
     "a pointer past the end of an object never equals ",
@@ -15,7 +15,6 @@ const GENERAL: [&str; 20] = [
     "the compiler does not interleave two operands",
     "operands that may call 'longjmp' are evaluated from left to right",
     "'longjmp' keeps the values of local arrays",
-    "accesses to what handlers share happen as written",
     "when a signal handler calls 'longjmp', ",
     // The system.
     "argc is at least 1, ",
@@ -40,4 +39,10 @@ const RESULT_OF_GLIBC: &str = "' returns the values that it has with GCC and gli
 pub(super) fn is_general(assumption: &str) -> bool {
     GENERAL.iter().any(|start| assumption.starts_with(start))
         || assumption.contains(RESULT_OF_GLIBC)
+}
+
+/// Whether an assumption says which values a harness, a function without a body or a device may supply.
+pub(super) fn permits_inputs(assumption: &str) -> bool {
+    ["input", "device memory"].iter().any(|start| assumption.starts_with(start))
+        || assumption.contains(" no body")
 }

@@ -7,11 +7,10 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use super::Style;
-use super::assumptions::is_general;
-use crate::checks::Cause;
+use super::assumptions::{is_general, permits_inputs};
+use crate::checks::{Cause, CheckResult};
 use crate::count;
 use crate::review::{LineCounts, Review};
-use crate::root_cause::Finding;
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 
@@ -35,37 +34,37 @@ impl Summary {
     /// The last lines, which end with the verdict. The output before them has `used` so many lines.
     pub(super) fn conclusion(&self, review: &Review<'_>, style: Style, used: usize) -> Vec<String> {
         let (total, places, is_full) = (review.total(), places(review), style.lists_open());
-        let has_many_open = total.open > FEW_OPEN_LINES;
-        // While many lines are open, nobody relies on the proofs.
-        let qualifies_proofs = is_full || !has_many_open;
+        let (has_many_open, is_violated) =
+            (total.open > FEW_OPEN_LINES, self.violation().is_some());
+        // Nobody relies on the proofs while a bug is to be fixed, or while many lines are open.
+        let qualifies_proofs = is_full || !has_many_open && !is_violated;
         let mut lines =
             Vec::from_iter(self.unfinished.iter().map(|it| format!("Incomplete: {it}")));
         lines.extend(totals("Lines with checks", total).filter(|_| !self.lacks_checks));
         if has_many_open {
-            lines.extend(totals("Of these, with indexed accesses or copies", review.indexed));
+            lines.extend(totals("Lines with indexed accesses or copies", review.indexed));
         }
         if is_full {
             lines.extend(missing_facts(review).into_iter().filter(|_| has_many_open));
-        } else if !has_many_open {
+        } else if qualifies_proofs {
             lines.extend(review.groups.iter().flat_map(|it| it.entries(FEW_OPEN_LINES, style)));
-        } else if self.violation().is_none() && self.unfinished.is_none() {
+        } else if !is_violated && self.unfinished.is_none() {
             lines.push(most_open(&places));
         }
         lines.extend(super::functions::lines(&self.functions, style));
-        let runs =
-            self.runs.iter().filter(|it| is_full || !has_many_open || !it.samples.is_empty());
+        let runs = self.runs.iter().filter(|it| qualifies_proofs || !it.samples.is_empty());
         lines.extend(runs.flat_map(|it| it.text(&self.checks, is_full)));
         if qualifies_proofs {
             lines.extend(self.scope());
+        } else if !has_many_open {
+            lines.extend(self.target());
         }
-        lines.extend(self.labelled("Note", &self.notes, style));
-        if qualifies_proofs {
-            lines.extend(self.assumed(style));
-        }
+        lines.extend(self.labelled("Note", &self.notes, is_full));
+        lines.extend(self.assumed(style, has_many_open));
         if is_full || !self.statistics.is_empty() {
             lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
         }
-        lines.extend(self.warnings_and_reason(style));
+        lines.extend(self.warnings_and_reason(qualifies_proofs));
         lines.extend(self.next_step(review, &places).map(|step| format!("Next: {step}")));
         lines.push(self.verdict.to_string());
         let room = SCREEN_LINES.saturating_sub(used + lines.len());
@@ -73,8 +72,16 @@ impl Summary {
     }
 
     /// The assumptions. A short answer has those that are particular to the program, and for a proof one line for the others.
-    fn assumed(&self, style: Style) -> Vec<String> {
-        let listed = self.assumptions.iter().filter(|text| style.lists_open() || !is_general(text));
+    /// If it `has_many_open` lines, it has only those that permit the inputs of its worst finding.
+    fn assumed(&self, style: Style, has_many_open: bool) -> Vec<String> {
+        let execution = self.worst().and_then(CheckResult::execution);
+        let has_inputs =
+            execution.is_some_and(|it| it.reproducer.is_none() || !it.inputs.is_empty());
+        let listed = self.assumptions.iter().filter(|text| match has_many_open {
+            _ if style.lists_open() => true,
+            true => has_inputs && permits_inputs(text),
+            false => !is_general(text),
+        });
         let mut lines = Vec::from_iter(listed.map(|text| format!("Assumed: {text}")));
         if lines.len() < self.assumptions.len() && self.verdict == VerdictLine::True {
             lines.push("Assumed: the compiler, the C library and the system behave as usual; --list-open says how".into());
@@ -84,9 +91,12 @@ impl Summary {
 
     /// The one step that is likely to gain most; `None` if nothing is left to do.
     fn next_step(&self, review: &Review<'_>, places: &[Place]) -> Option<String> {
-        if let Some(Finding { first, .. }) = self.findings_by_cause().first() {
-            let mut step = format!("fix the violation at {}", first.source.location);
-            if first.violation()?.confirmation.is_none() {
+        if let Some(worst) = self.worst()
+            && let Some(violation) = worst.violation()
+        {
+            let mut step = format!("fix the violation at {}", worst.source.location);
+            if violation.confirmation.is_none() && self.data_model.is_some_and(|it| it.has_glibc())
+            {
                 step += "; --confirm repeats it on a build with sanitizers";
             }
             return Some(step + ".");
@@ -95,8 +105,11 @@ impl Summary {
             // Reviewed lines need no further step.
             return self.suggestion.clone().filter(|_| review.total().reviewed == 0);
         };
-        if review.total().open <= FEW_OPEN_LINES || !self.possible().is_empty() {
+        if review.total().open <= FEW_OPEN_LINES {
             return Some(first.cause.next_step.into());
+        }
+        if let Some(doubt) = self.worst().and_then(CheckResult::doubt) {
+            return Some(doubt.cause.next_step.into());
         }
         if let Some(draft) = self.drafts.first() {
             return Some(format!(
@@ -108,12 +121,24 @@ impl Summary {
         if let Some(step) = &self.suggestion {
             return Some(step.clone());
         }
-        if let Some(it) = review.missing_facts().first() {
+        if first.cause.is_evidence {
+            let (place, Cause { title, next_step, .. }) =
+                (&first.lines[0][0].source.location, first.cause);
+            let lacks_samples = self.runs.as_ref().is_some_and(|it| it.samples.is_empty());
+            let search = if lacks_samples {
+                " An ordinary command, given as --sample, may lead to a reproducer."
+            } else {
+                ""
+            };
+            return Some(format!("at {place}, {title}: {next_step}{search}"));
+        }
+        if let Some(it) =
+            review.missing_facts().first().filter(|it| it.lines.len() > FEW_OPEN_LINES)
+        {
             return Some(format!(
-                "decide whether {}; that would prove {}, such as {}. State a range with cpa_global_invariant \
-                 or cpa_type_invariant, which check each store.",
+                "decide whether {}. {} lines rest on it, such as {}; --list-open shows where it is lost.",
                 it.fact,
-                count(it.lines.len(), "line"),
+                it.lines.len(),
                 it.lines[0]
             ));
         }
@@ -201,5 +226,6 @@ fn places(review: &Review<'_>) -> Vec<Place> {
         Some(Place { label, open_lines: causes.len(), cause })
     };
     let places = causes.into_iter().filter_map(place);
-    places.sorted_by_key(|place| Reverse(place.open_lines)).collect()
+    // The user cannot edit a generated harness in place.
+    places.sorted_by_key(|place| (place.label.ends_with('>'), Reverse(place.open_lines))).collect()
 }

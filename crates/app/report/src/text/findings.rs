@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::Fault;
 use itertools::Itertools;
 
-use super::Style;
 use super::review::wrap;
+use super::{Style, abridged};
 use crate::checks::CheckResult;
 use crate::count;
 use crate::root_cause::Finding;
@@ -20,10 +21,34 @@ const MIN_FINDINGS: usize = 3;
 const MAX_QUOTED: usize = 40;
 
 impl Summary {
+    /// The violations by their causes. Among those of one priority, the ones that corrupt memory come first.
+    fn ranked_findings(&self) -> Vec<Finding<'_>> {
+        let mut findings = self.findings_by_cause();
+        findings.sort_by_key(|Finding { first, .. }| {
+            let corrupts = matches!(
+                first.fault(),
+                Some(
+                    Fault::OutOfBoundsWrite
+                        | Fault::UseAfterFree
+                        | Fault::DoubleFree
+                        | Fault::InvalidFree
+                )
+            );
+            (first.violation().map(|it| it.priority()), !corrupts)
+        });
+        findings
+    }
+
+    /// The check with the most important violation, or else with the first possible one.
+    pub(super) fn worst(&self) -> Option<&CheckResult> {
+        let violated = self.ranked_findings().first().map(|finding| finding.first);
+        violated.or_else(|| Some(self.possible().first()?.0))
+    }
+
     /// A heading and the violations by their causes, the most important first, and then the possible violations. A short
     /// answer has about `room` lines for them, and no list if its diagnostic has said it all.
     pub(super) fn list_of_findings(&self, style: Style, room: usize) -> Vec<String> {
-        let (mut findings, possible) = (self.findings_by_cause(), self.possible());
+        let (mut findings, possible) = (self.ranked_findings(), self.possible());
         findings
             .dedup_by(|next, one| next.others.is_empty() && entry(next.first) == entry(one.first));
         let mut entries = Vec::new();
@@ -93,7 +118,7 @@ fn heading(findings: &[Finding<'_>], possible: usize) -> String {
             Priority::AfterFailedCall => format!("{number} after a failed call"),
             Priority::AfterSignal => format!("{number} after a signal"),
             Priority::WithoutTestCase => format!("{number} with an error path"),
-            Priority::Survived => format!("{number} that the run survives"),
+            Priority::Survived => format!("{number} without a crash"),
         };
         text += &format!(" ({})", kinds.into_iter().map(describe).join(", "));
     }
@@ -117,9 +142,5 @@ fn other_lines(finding: &Finding<'_>) -> Vec<String> {
 
 /// The start of an excerpt, in backquotes.
 fn quote(source: &Excerpt) -> String {
-    let text = source.text();
-    match text.char_indices().nth(MAX_QUOTED) {
-        Some((end, _)) => format!("`{}...`", &text[..end]),
-        None => format!("`{text}`"),
-    }
+    format!("`{}`", abridged(&source.text(), MAX_QUOTED))
 }

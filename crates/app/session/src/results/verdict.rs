@@ -69,6 +69,13 @@ impl Results<'_> {
                     && !self.checked.checks_run_time_errors()
                     && is_vacuous(self.checked, self.property);
                 summary.warnings.extend(self.unchecked());
+                if self.caller == Caller::Harness && is_mostly_dead(&summary) {
+                    summary.suggestion = Some(
+                        "the guessed inputs leave most lines dead, so this proves little. Set up the state that \
+                         the code needs in the harness that --write-harness FILE.c writes, and verify that."
+                            .into(),
+                    );
+                }
                 self.add_invariants(&mut summary);
                 self.write_witness(&mut summary, || self.correctness_witness());
             }
@@ -178,6 +185,13 @@ impl Results<'_> {
             summary.invariants.extend(located);
         }
     }
+}
+
+/// Whether no execution gets to most of the lines with checks.
+fn is_mostly_dead(summary: &Summary) -> bool {
+    let counts = summary.lines_by_function();
+    2 * counts.values().map(|it| it.dead).sum::<usize>()
+        > counts.values().map(|it| it.checked).sum()
 }
 
 /// Whether the property holds vacuously: no function that the entry function may call contains one
