@@ -26,6 +26,8 @@ const HAS_OPEN_CHECK: f32 = 1.0;
 /// The importance that a block gains from an unreached open check in a later block, before division
 /// by the distance.
 const NEAR_UNREACHED_CHECK: f32 = 6.0;
+/// If fewer than one in so many blocks have an open check, these gains grow, so that the proved code does not take all the work.
+const SPARSE_CHECKS: f32 = 100.0;
 
 /// The same for a suspect, which also gives its own block this importance.
 const NEAR_SUSPECT: f32 = 60.0;
@@ -216,9 +218,12 @@ impl Guidance {
         let nearness = |weight: f32, distance: Option<u32>| {
             distance.map_or(0.0, |distance| weight / distance.max(1) as f32)
         };
+        let open = self.has_open_check.iter().filter(|&&it| it).count().max(1);
+        // The weight of a seed is the square root of its scores.
+        let emphasis = (self.blocks.len() as f32 / open as f32 / SPARSE_CHECKS).max(1.0).powi(2);
         let of_check = |(distance, &has_open_check): (Option<u32>, &bool)| {
             let own = if has_open_check { HAS_OPEN_CHECK } else { 0.0 };
-            BASE + nearness(NEAR_UNREACHED_CHECK, distance) + own
+            BASE + emphasis * (nearness(NEAR_UNREACHED_CHECK, distance) + own)
         };
         let distances = self.distances_to_unreached(|block| self.has_open_check[block]);
         let mut scores =
