@@ -149,7 +149,7 @@ fn open_lines_are_grouped_and_counted_in_every_format() {
 
 #[test]
 fn a_run_can_stop_at_the_first_violation() {
-    let (printed, _) = verify(&["--stop-on-fail"]);
+    let (printed, _) = verify(&["--stop-on-fail", "--list-open"]);
     assert_eq!(printed.matches("error[").count(), 1, "{printed}");
     assert!(printed.contains("the run stopped at the violation of another check"), "{printed}");
 }

@@ -111,7 +111,6 @@ int main(void) {
   *shared = 1; // OPEN
   shmdt(shared); // OPEN
   *shared = 2; // OPEN
-  return *shared; // OPEN
 }",
     );
 }

@@ -40,7 +40,7 @@ fn the_whole_result_has_a_violation_while_the_run_goes_on() {
 #[test]
 fn a_run_without_limits_ends_and_says_how_to_get_more() {
     let text = output(&UNDECIDABLE.replace("100 / input()", "input() % 100"), &[]);
-    assert!(text.contains("Next: ask for a longer search with --timelimit"), "{text}");
+    assert!(text.contains("nothing has improved for a while; --timelimit"), "{text}");
 }
 
 #[test]
@@ -117,8 +117,7 @@ fn a_write_is_worse_than_a_read() {
 
 #[test]
 fn a_proof_of_mostly_dead_code_asks_for_a_harness() {
-    let program =
-        "static int *rows;\nvoid clear(void) {\nif (!rows) return;\nrows[0] = 0;\nrows[1] = 0;\n}";
+    let program = "static int *rows;\nvoid clear(int value) {\nif (!rows) return;\nrows[0] = value;\nrows[1] = 0;\n}";
     let text = output(program, &["--function", "clear"]);
     assert!(text.contains("Next: the guessed inputs leave most lines dead"), "{text}");
 }

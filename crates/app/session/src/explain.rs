@@ -94,15 +94,16 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
         return;
     }
     let Results { ledger, request, caller, .. } = results;
-    if limit == Some(&stall()) {
+    let (note, may_help) = if limit == Some(&stall()) {
         let note =
             "the run ended since nothing has improved for a while; --timelimit 10min asks for more";
-        summary.add_background_note(note.into());
-    } else if let Some(note) = more_time(&ledger.outlook, limit) {
-        match summary.violation() {
-            Some(_) => summary.add_background_note(note),
-            None => summary.notes.push(note),
-        }
+        (Some(note.into()), summary.reason == Some(stall().to_string()))
+    } else {
+        (more_time(&ledger.outlook, limit), summary.violation().is_none())
+    };
+    match note {
+        Some(note) if !may_help => summary.add_background_note(note),
+        _ => summary.notes.extend(note),
     }
     let has_stopped_on_purpose = request.stop_on_fail && ledger.violations > 0;
     let failure = ledger.outlook.failure_of_passes.as_ref();
