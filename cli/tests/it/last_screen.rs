@@ -117,7 +117,7 @@ fn a_write_is_worse_than_a_read() {
 
 #[test]
 fn a_proof_of_mostly_dead_code_asks_for_a_harness() {
-    let program = "static int *rows;\nvoid clear(int value) {\nif (!rows) return;\nrows[0] = value;\nrows[1] = 0;\n}";
+    let program = "static int *rows;\nvoid clear(int *value) {\nif (!rows) return;\nrows[0] = *value;\nrows[1] = 0;\n}";
     let text = output(program, &["--function", "clear"]);
     assert!(text.contains("Next: the guessed inputs leave most lines dead"), "{text}");
 }
