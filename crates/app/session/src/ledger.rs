@@ -302,8 +302,7 @@ impl Ledger {
     pub(crate) fn progress(&self) -> String {
         let checks = self.checks.iter().filter(|check| check.kind.limitation().is_none());
         let decided = self.decided().count();
-        let hint = if self.violations > 0 { " (Ctrl-C shows them)" } else { "" };
-        format!("{decided}/{} checks decided, {} violated{hint}", checks.count(), self.violations)
+        format!("{decided}/{} checks decided, {} violated", checks.count(), self.violations)
     }
 
     /// The calls of its function for which a check is not proved, if each call was analysed apart.
