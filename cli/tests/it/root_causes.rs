@@ -29,7 +29,7 @@ fn the_terminal_lists_the_other_lines_beneath_a_finding() {
     let short = output(&folder, &[]);
     assert!(short.contains("after a failed call, and 1 more with this cause\n"), "{short}");
     let text = output(&folder, &["--list-open"]);
-    let heading = "5 violations with 3 causes (2 crashes from input, 1 after a failed call):";
+    let heading = "5 violations with 3 causes (2 crashes from input, 1 crash after a failed call):";
     assert!(text.contains(heading), "{text}");
     assert!(text.contains("\n    same cause (the value of `share`): p.c:"), "{text}");
     assert!(text.contains("\n    same cause (the call at p.c:3): p.c:"), "{text}");

@@ -125,6 +125,12 @@ impl Style {
     pub fn lists_open(self) -> bool {
         self.verbose || self.list_open
     }
+
+    /// The line for a next `step`. The full output does not recommend the option that has asked for it.
+    fn next(self, step: &str) -> String {
+        let line = format!("Next: {step}");
+        if self.lists_open() { line.replace("--list-open", "this output") } else { line }
+    }
 }
 
 impl Summary {

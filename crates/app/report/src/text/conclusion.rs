@@ -65,7 +65,7 @@ impl Summary {
             lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
         }
         lines.extend(self.warnings_and_reason(qualifies_proofs));
-        lines.extend(self.next_step(review, &places).map(|step| format!("Next: {step}")));
+        lines.extend(self.next_step(review, &places).map(|step| style.next(&step)));
         lines.push(self.verdict.to_string());
         let room = SCREEN_LINES.saturating_sub(used + lines.len());
         [self.list_of_findings(style, room), lines].concat()

@@ -112,11 +112,12 @@ fn heading(findings: &[Finding<'_>], possible: usize) -> String {
     let mut kinds = BTreeMap::from_iter(priorities.counts());
     if kinds.len() > 1 {
         kinds.entry(Priority::FromInput).or_default();
+        let crashes =
+            |number| format!("{number} {}", if number == 1 { "crash" } else { "crashes" });
         let describe = |(priority, number): (Priority, usize)| match priority {
-            Priority::FromInput if number == 1 => "1 crash from input".into(),
-            Priority::FromInput => format!("{number} crashes from input"),
-            Priority::AfterFailedCall => format!("{number} after a failed call"),
-            Priority::AfterSignal => format!("{number} after a signal"),
+            Priority::FromInput => format!("{} from input", crashes(number)),
+            Priority::AfterFailedCall => format!("{} after a failed call", crashes(number)),
+            Priority::AfterSignal => format!("{} after a signal", crashes(number)),
             Priority::WithoutTestCase => format!("{number} with an error path"),
             Priority::Survived => format!("{number} without a crash"),
         };

@@ -21,7 +21,7 @@ impl Review<'_> {
         let mut lines = Vec::new();
         for group in &self.groups {
             lines.extend(group.entries(share, style));
-            lines.extend(wrap("  ", &format!("Next: {}", group.cause.next_step)));
+            lines.extend(wrap("  ", &style.next(group.cause.next_step)));
             lines.push(String::new());
         }
         lines
