@@ -35,7 +35,7 @@ pub(crate) fn find(sources: &[Source], options: &Options, stubs: &[&str]) -> Vec
     }
     let known = firmware.handlers.iter().chain(&firmware.vectors).map(|it| &*it.name);
     program.named.extend(known.chain(firmware.startup_calls.iter().map(String::as_str)));
-    program.named.extend(stubs);
+    program.named.extend(stubs.iter().chain(&c_rtos::PROCEDURES));
     let may_be_handler = |name: &&&str| {
         let (reached, lower) = (program.reached_from(name), name.to_ascii_lowercase());
         !reached.contains("main")
@@ -222,6 +222,12 @@ mod tests {
             static void step(void) { ring.at++; } void a(void) { step(); } void b() { set = 1; }
             void plain(void) { ring.n++; } void tim_isr(void) { ring.n++; } void with(int x) { set = x; }";
         assert_eq!(handlers(text), ["a", "b", "tim_isr"]);
+    }
+
+    #[test]
+    fn an_unused_function_of_a_kernel_is_none() {
+        let text = "volatile int n; void vTaskStartScheduler(void) { n++; } void vTimerInterrupt(void) { n++; }";
+        assert_eq!(handlers(text), ["vTimerInterrupt"]);
     }
 
     #[test]

@@ -125,6 +125,10 @@ const INTERFACES: [Interface; 2] = [
     },
 ];
 
+/// The `void (void)` functions that a kernel offers to the application. One that is not called is no interrupt handler.
+pub const PROCEDURES: [&str; 4] =
+    ["vTaskStartScheduler", "vTaskEndScheduler", "vTaskSuspendAll", "vCoRoutineSchedule"];
+
 /// Whether `name` has the form of a FreeRTOS function: a prefix for the type of the result, a
 /// module, and a verb, as in `xQueueReceive`.
 fn is_of_freertos(name: &str) -> bool {
