@@ -26,7 +26,7 @@ struct Library {
     entries: OnceLock<FxHashMap<String, Entry>>,
 }
 
-static LIBRARIES: [Library; 3] = [
+static LIBRARIES: [Library; 4] = [
     Library {
         headers: &["zlib.h"],
         linker_flag: "-lz",
@@ -49,6 +49,14 @@ static LIBRARIES: [Library; 3] = [
         arrays: &[],
         file: "termcap.spec",
         text: include_str!("../entries/installed/termcap.spec"),
+        entries: OnceLock::new(),
+    },
+    Library {
+        headers: &["eeprom.h"],
+        linker_flag: "-lc",
+        arrays: &[],
+        file: "eeprom.spec",
+        text: include_str!("../entries/installed/eeprom.spec"),
         entries: OnceLock::new(),
     },
 ];
