@@ -29,6 +29,7 @@
 //! | `threads` | the models for a program that starts threads |
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
+//! | `obstacks` | the expansions of the macros of `<obstack.h>` |
 //! | `startup` | the arguments of the entry function |
 //! | `entries`, `aliases` | calls of functions that the table of `c-spec` or the user specifies |
 //! | `undefined`, `drafts` | functions and objects that have no definition, model or entry; guesses at their specifications |
@@ -75,6 +76,7 @@ mod math;
 mod members;
 mod model_calls;
 pub mod names;
+mod obstacks;
 mod overflow;
 mod preconditions;
 mod printf;
@@ -121,6 +123,7 @@ pub use macros::{character_table, errno_escapes, is_errno};
 pub use mappings::note_mapped_code;
 pub use math::needs_prototype;
 pub use model_calls::{ProgramFacts, call_model};
+pub use obstacks::{OBSTACK_OBJECT, OBSTACK_RELEASE, ObstackAllocation, Obstacks, is_obstack};
 pub use preconditions::{check_preconditions, covers_accesses, reads_argument};
 pub(crate) use printf::printing;
 pub use scanf::{places_read, reads_characters, restricts_characters};

@@ -25,6 +25,7 @@ use crate::conditions::Uses;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::locale::changes_locale;
+use crate::obstacks::{OBSTACK_OBJECT, OBSTACK_RELEASE, Obstacks};
 use crate::translations::TRANSLATE;
 use crate::{environment, getopt, heap, math, names, scanf, signals, sscanf, streams, threads};
 use c_syntax::{Usage, usages};
@@ -531,6 +532,9 @@ pub fn source(
     if todo.iter().any(|name| message_arguments(name).is_some()) && asts.iter().any(changes_locale)
     {
         todo.push(TRANSLATE);
+    }
+    if !Obstacks::new(asts, model).allocations.is_empty() {
+        todo.extend([OBSTACK_OBJECT, OBSTACK_RELEASE]);
     }
     let mut generated =
         if todo.contains(&"getenv") { environment::readers(asts) } else { Vec::new() };

@@ -71,3 +71,33 @@ void obstack_free(void *obstack, void *object) {
   }
   if (object) abort();
 }
+
+// The latest record of an object that is told apart from its chunk.
+void **__obstack_records(void) {
+  static void *latest;
+  return &latest;
+}
+
+// A new object that stands for the `size` bytes at `position` in a chunk.
+void *__obstack_object(void *position, size_t size, int is_copy) {
+  struct record { struct record *previous; void *object, *position; } *record = __new_storage(sizeof *record, sizeof record);
+  __over_approximate("the place of an object in an obstack");
+  void *object = __new_storage(size, 1);
+  if (is_copy) __check_read(position, size), __copy(object, position, size);
+  record->previous = *__obstack_records();
+  record->object = object;
+  record->position = position;
+  *__obstack_records() = record;
+  return object;
+}
+
+// Ends any of those objects. Returns the position of any, among them that of `object`; null for null.
+void *__obstack_release(void *object) {
+  struct record { struct record *previous; void *object, *position; } *record = *__obstack_records();
+  void *position = 0;
+  for (; record; record = record->previous) {
+    if (object && __unmodelled_bool()) position = record->position;
+    if (record->object && __unmodelled_bool()) __end_storage(record->object), record->object = 0;
+  }
+  return position;
+}

@@ -124,7 +124,10 @@ impl<'a> Lower<'a> {
                 self.rvalue(lvalue, range)
             }
             Expr::LabelAddress(name) => self.label_address(*name, range),
-            Expr::Block(stmts) => self.statement_expression(stmts),
+            Expr::Block(stmts) => {
+                let value = self.statement_expression(stmts);
+                self.object_of_obstack(at, value)
+            }
             Expr::Init(_) => self.unsupported_value("initialiser in braces", range),
             Expr::Assembly(assembly) => {
                 c_assembly::lower(&mut self.emitter(range), assembly);

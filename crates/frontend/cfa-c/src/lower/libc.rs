@@ -33,6 +33,8 @@ pub(super) struct Libc {
     pub(super) characters_restricted: bool,
     /// Further facts about the whole program that matter for calls of the library.
     pub(super) program: c_libc::ProgramFacts,
+    /// The macros by which the program allocates from obstacks.
+    pub(super) obstacks: Rc<c_libc::Obstacks>,
     /// The specification entries of the user and of the C library.
     pub(super) specifications: Rc<Specifications>,
     /// The addresses of the static buffers in which specified functions return results, by name and
@@ -57,6 +59,7 @@ impl Libc {
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
             program: facts.use_of_library.clone(),
+            obstacks: Rc::clone(&facts.obstacks),
             specifications: Rc::clone(&facts.specifications),
             static_objects: FxHashMap::default(),
             volatile_structures: OnceCell::new(),

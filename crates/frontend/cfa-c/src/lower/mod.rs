@@ -44,6 +44,7 @@ mod lvalue;
 mod missing_code;
 mod multiword;
 mod object;
+mod obstacks;
 mod ops;
 mod promises;
 mod qualifiers;

@@ -52,24 +52,6 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// Whether `at` is a member of GNU's `struct obstack` that is cast to `void *`. The macro `obstack_free` tests in this way
-    /// whether a pointer lies in the current chunk. That compares addresses, and is meant for pointers into other chunks too.
-    fn is_bound_of_chunk(&self, at: ExprRef) -> bool {
-        let unit = self.unit();
-        if let Expr::Cast(_, member) = *self.ast().expr(at)
-            && let Expr::Member { object, arrow: true, .. } = *self.ast().expr(member)
-            && let Type::Pointer(pointee) = unit.type_of(object)
-            && let Type::Record(record) = *pointee
-        {
-            let record = &unit.records()[record];
-            let mut members = record.members.iter().flatten();
-            return record.tag.as_deref() == Some("obstack")
-                && members.any(|member| member.name.as_deref() == Some("object_base"))
-                && matches!(unit.type_of(at), Type::Pointer(to) if *to == Type::Void);
-        }
-        false
-    }
-
     /// An arithmetic, bit, shift or comparison operator, without its checks.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
         if let Some(equal) =
@@ -224,7 +206,11 @@ impl<'a> Lower<'a> {
             let b = self.convert_implicitly(no_value, &ty, range);
             let no_end = self.cur;
             let expr = self.join((yes_end, a), (no_end, b), &ty, range);
-            return Val::Int(expr, ty);
+            // A null pointer stays a constant, which <obstack.h> relies on when it subtracts one.
+            let chosen = self.unit().constant_value(cond).map(|it| if it != 0 { a } else { b });
+            let null = chosen
+                .filter(|&it| matches!(ty, Type::Pointer(_)) && self.exprs.as_const(it) == Some(0));
+            return Val::Int(null.unwrap_or(expr), ty);
         }
         if let (Val::Aggregate(a, ty), Val::Aggregate(b, other)) = (&yes_value, &no_value)
             && ty == other

@@ -7,7 +7,7 @@ use std::cell::OnceCell;
 use std::rc::Rc;
 
 use c_bounds::Flows;
-use c_libc::{FormatFlow, ProgramFacts};
+use c_libc::{FormatFlow, Obstacks, ProgramFacts};
 use c_sema::{FunctionCasts, Preanalysis};
 use c_spec::Specifications;
 use cfa::Options;
@@ -30,6 +30,7 @@ pub(crate) struct SourceFacts<'a> {
     pub(super) function_casts: Rc<FunctionCasts<'a>>,
     pub(super) formats: Rc<FormatFlow<'a>>,
     pub(super) use_of_library: ProgramFacts,
+    pub(super) obstacks: Rc<Obstacks>,
     /// Where pointers into member arrays flow. The first lowering that needs to know finds out.
     pub(super) member_flows: OnceCell<Rc<Flows>>,
 }
@@ -59,6 +60,7 @@ impl<'a> SourceFacts<'a> {
             function_casts: FunctionCasts::new(&asts[..library], model).into(),
             formats: FormatFlow::new(&asts[..library], symbols, model).into(),
             use_of_library: ProgramFacts::new(asts, &specifications),
+            obstacks: Obstacks::new(&asts[..library], model).into(),
             member_flows: OnceCell::new(),
             specifications,
         })

@@ -374,6 +374,7 @@ impl<'a> Lower<'a> {
                 value = self.last_statement(*stmt);
             } else {
                 self.nested_stmt(*stmt);
+                self.release_from_obstack(*stmt);
             }
         }
         // A structure must outlive the objects of the block.
