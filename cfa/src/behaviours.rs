@@ -24,6 +24,8 @@ pub enum Behaviour {
     WritesLater,
     /// The pointers that it returns or stores lead to memory of the library.
     YieldsOwnMemory,
+    /// They lead to such memory, or to memory that the program has given to the library.
+    YieldsLentMemory,
     /// It belongs to an installed library that can get addresses only through such functions and its own variables.
     IsInstalled,
     /// It keeps an argument without using it, and later calls may return that.

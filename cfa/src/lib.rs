@@ -97,7 +97,7 @@ pub use machine_model::{
     MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
-pub use member_pointers::{BoundsSource, MemberPointer, MemberPointers, Receiver};
+pub use member_pointers::{BoundsSource, Holder, MemberPointer, MemberPointers, Receiver};
 pub use members::{Member, Members, PointerVariant};
 pub use names::{Declaration, LoopKind, LoopStatement, Name, source_name};
 pub use numeric::{Congruence, floats};

@@ -4,7 +4,8 @@
 //! The guards of those bounds are conditions on ghost variables, which only a relational analysis can connect with a
 //! pointer. This table says the same to one that follows pointers alone. An operation without an entry passes no bounds on.
 //!
-//! A pointer in memory has no entries. Its guard only may apply, so some executions of the module pass it.
+//! The guard of a pointer from memory depends on a [choice](crate::HavocOrigin::Derivation). The table holds for the
+//! executions that choose rightly. Others may pass the guard, and then contradict a proof that relies on the table.
 
 use rustc_hash::FxHashMap;
 
@@ -15,10 +16,22 @@ use crate::{ExprId, FuncId, Span, VarId};
 pub enum Receiver {
     /// The variable gets the pointer with its bounds.
     Variable(VarId),
+    /// The pointer is stored with its bounds, by the assignment that starts at this byte of its file.
+    Memory(u32),
     /// A parameter of this function gets the pointer with its bounds.
     Parameter(FuncId),
     /// The operation or the library writes through the pointer, and a guard fails if that leaves the bounds.
     Write,
+}
+
+/// The variables, or a class of pointers in memory, whose bounds a guard knows in one way. Bounds do not pass to another
+/// holder unless the table says so, even if the same bytes are read.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Holder {
+    /// Any variable with bounds of its own.
+    Variable,
+    /// The class with this number.
+    Class(u32),
 }
 
 /// Where an operand has its bounds from.
@@ -31,8 +44,8 @@ pub enum BoundsSource {
         /// Its size in bytes.
         size: u64,
     },
-    /// It is computed from a variable.
-    Variable,
+    /// It is computed from a pointer of this holder.
+    Held(Holder),
 }
 
 /// An operand that may have the bounds of a member array.
@@ -44,6 +57,8 @@ pub struct MemberPointer {
     pub source: BoundsSource,
     /// Where it goes.
     pub receiver: Receiver,
+    /// Who then has the bounds.
+    pub holder: Holder,
 }
 
 /// The bounded operands of all operations, by the ends of their spans. The span of a call grows to the left if its

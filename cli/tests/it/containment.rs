@@ -16,13 +16,13 @@ const LIST: &str = "struct item { struct item *next; int kind; } *items; unsigne
       for (struct item *it = items; it; it = it->next) counts[it->kind]++; \
     }\n";
 
-fn output(program: &str, arguments: &[&str]) -> String {
+pub(crate) fn output(program: &str, arguments: &[&str]) -> String {
     let arguments = [&["--64", "--preset", "absint"], arguments].concat();
     String::from_utf8(Folder::with_program(program).run(&[], &arguments).stdout).unwrap()
 }
 
 /// Asserts that exactly the lines of `program` that are marked `OPEN` are not decided, beside the list.
-fn assert_open_lines(program: &str) {
+pub(crate) fn assert_open_lines(program: &str) {
     let program = format!("{LIST}{program}");
     let result: Value = serde_json::from_str(&output(&program, &["--json"])).unwrap();
     let causes = result["causes"].as_array().unwrap().iter();
@@ -256,38 +256,75 @@ int main(void) {{
 }
 
 #[test]
-fn the_objects_of_an_obstack_lie_in_its_own_chunks() {
+fn memory_of_the_library_is_no_object_of_the_program() {
     assert_open_lines(
-        "#include <obstack.h>
+        "#include <dirent.h>
+#include <search.h>
 #include <stdlib.h>
-#define obstack_chunk_alloc malloc
-#define obstack_chunk_free free
+#include <sys/shm.h>
+int key;
+void *root;
+int compare(const void *a, const void *b) { return 0; }
 int main(void) {
-  struct obstack pool;
-  obstack_init(&pool);
-  long *number = obstack_alloc(&pool, sizeof *number); // OPEN
-  *number = getchar();
-  count();
+  struct dirent **names;
+  tsearch(&key, &root, compare);
+  int *shared = shmat(1, 0, 0);
+  *shared = 9; // OPEN
+  if (scandir(\".\", &names, 0, 0) >= 0)
+    free(names); // OPEN
+  return counts[key];
 }",
     );
 }
 
 #[test]
-fn a_release_back_to_an_earlier_chunk_ends_the_later_ones() {
-    let program = "#include <obstack.h>
-#include <stdlib.h>
-#define obstack_chunk_alloc malloc
-#define obstack_chunk_free free
+fn two_calls_of_the_library_may_yield_the_same_memory() {
+    assert_open_lines(
+        "#include <sys/shm.h>
 int main(void) {
-  struct obstack pool;
-  obstack_init(&pool);
-  char *early = obstack_alloc(&pool, 8);
-  char *late = obstack_alloc(&pool, 80000);
-  obstack_free(&pool, early);
-  late[0] = 1;
-}";
-    let text = output(program, &["--verbose"]);
-    assert!(text.contains("p.c:11:3: unknown [use-after-free]"), "{text}");
+  int *first = shmat(1, 0, 0), *second = shmat(1, 0, 0), *(*cell) = shmat(1, 0, 0), own = 0;
+  *first = 0; // OPEN
+  *second = 9; // OPEN
+  counts[*first] = 0; // OPEN
+  *cell = &own; // OPEN
+  **(int **)first = 9; // OPEN
+  return counts[own]; // OPEN
+}",
+    );
+}
+
+/// A program in which a write through a stored pointer may leave its member array, after some `code`.
+fn with_stored_pointer(code: &str) -> String {
+    format!(
+        "struct state {{ char title[4]; unsigned char kind; }} state;
+struct {{ char *at; }} cursor, *place = &cursor;
+unsigned long address;
+int main(void) {{
+  place->at = state.title; {code}
+  for (int i = 0, end = 5 + (getchar() & 1); i < end; i++)
+    place->at[i] = 9; // OPEN
+  return counts[state.kind];
+}}"
+    )
+}
+
+#[test]
+fn a_stored_pointer_stays_in_its_member_array() {
+    let program = with_stored_pointer("");
+    assert_open_lines(&program);
+    for options in
+        [&["--self-check"][..], &["--preset", "default", "--no-test-cases", "--steplimit", "1G"]]
+    {
+        let run = Folder::with_program(&format!("{LIST}{program}")).run(&[], options);
+        assert_eq!(String::from_utf8(run.stderr).unwrap(), "");
+    }
+}
+
+#[test]
+fn a_stored_pointer_has_no_bounds_in_an_object_whose_address_is_a_number() {
+    let program =
+        with_stored_pointer("address = (unsigned long)&state; if (address == 8) return 0;");
+    assert_open_lines(&program.replace("kind];", "kind]; // OPEN"));
 }
 
 #[test]
@@ -478,6 +515,24 @@ int main(void) {
     let run = Folder::with_program(program).run(&[], &["--64", "--steplimit", "2G"]);
     let text = String::from_utf8(run.stdout).unwrap();
     assert!(text.contains("p.c:8:3") && !text.contains("error[assertion]"), "{text}");
+}
+
+#[test]
+fn the_coarse_pass_has_no_head_start_once_all_objects_are_lost() {
+    let functions = String::from_iter((0..1000).map(|n| {
+        format!(
+            "int g{n}, *p{n} = &g{n}; void f{n}(void) {{ g{n} = input(); table[*p{n}] = 1; }}\n"
+        )
+    }));
+    let calls = String::from_iter((0..1000).map(|n| format!("f{n}();")));
+    for (trigger, second) in [("", "Pass coarse:"), ("*foreign() = 1;", "Pass modular:")] {
+        let program = format!(
+            "int *foreign(void), input(void), table[4]; {functions} int main(void) {{ {trigger} {calls} }}"
+        );
+        let text = output(&program, &["--cores", "1", "--steplimit", "100M", "--stats"]);
+        let mut passes = text.lines().filter(|line| line.starts_with("Pass "));
+        assert!(passes.nth(1).is_some_and(|line| line.starts_with(second)), "{text}");
+    }
 }
 
 #[test]

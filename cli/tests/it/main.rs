@@ -14,6 +14,7 @@ mod inputs;
 mod language_server;
 mod last_screen;
 mod layouts;
+mod obstacks;
 mod origin;
 mod output;
 mod patches;

@@ -10,6 +10,7 @@
 //!
 //! These tests can refute an analysis, but do not prove it right.
 
+mod derivations;
 mod induction;
 mod resumption;
 mod runs;

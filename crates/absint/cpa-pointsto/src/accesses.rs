@@ -84,9 +84,6 @@ impl Transfer<'_> {
         }
         let (targets, place) = self.memory.variable(var);
         let mut value = self.fetch(path, &Value::pointer(targets, 0), place);
-        if self.is_in_model() {
-            value.targets = self.memory.sets.unbounded(value.targets);
-        }
         let number = self.syntax.null_pointers.get(&var);
         if value.is_empty() || number.is_some_and(|&it| !path.state.assigned.contains(it)) {
             let initial = if number.is_some() { Value::NULL } else { Value::INDETERMINATE };
@@ -156,6 +153,9 @@ impl Transfer<'_> {
         self.note_concurrent_access(path, pointer, access, false);
         let loaded = self.memory.load(access);
         let mut value = loaded.stored;
+        if self.is_in_model() {
+            value = value.unbounded(&mut self.memory.sets);
+        }
         let Offsets { low, high, .. } = place.offsets;
         let is_written = !pointer.flags.contains(Flags::UNWRITTEN)
             || low == high && pointer.written.cover(low, low + size_of(place.ty));
@@ -239,7 +239,7 @@ impl Transfer<'_> {
         if pointer.is_wild() {
             self.memory.escape_reach(&pointer, Use::Store);
             self.memory.escape_value(&value);
-            path.effects.push(Effect::WildWrite);
+            path.effects.extend(pointer.may_reach_escaped().then_some(Effect::WildWrite));
         }
         let is_addressable = pointer.is_wild()
             || self.memory.sets.digest(pointer.targets).traits.contains(Traits::ADDRESSABLE);
@@ -251,7 +251,7 @@ impl Transfer<'_> {
                     [(cell.targets, cell.place.elements()), (pointer.targets, place.elements())];
                 cell.is_wild && is_addressable
                     || this.memory.sets.overlap(accesses)
-                    || pointer.is_wild() && this.ask(Question::HasEscaped(cell.targets))
+                    || pointer.may_reach_escaped() && this.ask(Question::HasEscaped(cell.targets))
             }
         });
     }

@@ -18,7 +18,7 @@ use crate::values::{Flags, Value, Words};
 const MAX_COPIED_WORDS: Bytes = 64;
 
 /// The unsigned type of some `bytes`.
-fn unit_type(bytes: Bytes) -> IntTy {
+pub(crate) fn unit_type(bytes: Bytes) -> IntTy {
     IntTy { bits: 8 * bytes as u32, signed: false }
 }
 
@@ -72,6 +72,7 @@ impl Transfer<'_> {
             );
         }
         for (place, value) in writes {
+            let value = value.unbounded(&mut self.memory.sets);
             self.write(path, to, place, value);
         }
         self.note_written(path, to, length);
@@ -125,29 +126,28 @@ impl Transfer<'_> {
             if self.is_whole(path, to, length) {
                 // No load can see only some of these zeros, whatever the length is.
                 self.memory.clear(path.state[to].targets);
-                return self.fill(path, to, length, 1, |_| Value::NONE);
+                return self.fill(path, to, length, 1, Value::NONE);
             }
-            return self.fill(path, to, length, self.unit_of(&path.state[length], 1), |_| byte);
+            return self.fill(path, to, length, self.unit_of(&path.state[length], 1), byte);
         }
         let range = if byte.is_number() { byte.numbers } else { Interval::TOP };
         let value =
             Value::range(range.wrap(unit_type(1))).computed_from(&byte, &mut self.memory.sets);
-        self.fill(path, to, length, 1, |_| value.derived_from(&byte))
+        self.fill(path, to, length, 1, value.derived_from(&byte))
     }
 
-    /// Fills a block that has been checked with elements of `unit` bytes, which `value` gives for
-    /// their type.
+    /// Fills a block that has been checked with elements of `unit` bytes that have this `value`.
     pub(crate) fn fill(
         &mut self,
         path: &mut Path,
         to: Slot,
         length: Slot,
         unit: Bytes,
-        value: impl Fn(IntTy) -> Value,
+        value: Value,
     ) -> Result<(), Infeasible> {
         let length = self.bits(&mut path.state, length, self.memory.word)?;
         if let Some(place) = elements(0, unit, unit, path.state[length].numbers.high) {
-            self.write(path, to, place, value(place.ty));
+            self.write(path, to, place, value);
         }
         self.note_written(path, to, length);
         Ok(())

@@ -34,7 +34,9 @@ bitflags::bitflags! {
         const ADDRESSABLE = 1 << 7;
         /// Each thread has a copy of the object.
         const THREAD_LOCAL = 1 << 8;
-        /// The kinds of storage, of which each class has one.
+        /// The memory that one call of the library yields without a model. Its offsets are not tracked, and it may be on the heap.
+        const UNMODELLED = 1 << 9;
+        /// The kinds of storage, of which each other class has one.
         const STORAGE = (1 << 6) - 1;
         /// The kinds of storage that a callee can release.
         const ALLOCATED = Self::HEAP.bits() | Self::STREAM.bits() | Self::LIBRARY.bits();

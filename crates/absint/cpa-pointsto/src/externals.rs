@@ -19,6 +19,8 @@ pub(crate) struct Externals {
     pub(crate) confined_calls: FxHashSet<Span>,
     /// The calls that [yield memory of the library](Behaviour::YieldsOwnMemory).
     pub(crate) own_memory_calls: FxHashSet<Span>,
+    /// The calls that may also [yield memory of the program](Behaviour::YieldsLentMemory).
+    pub(crate) lent_memory_calls: FxHashSet<Span>,
     /// The calls of [installed libraries](Behaviour::IsInstalled).
     pub(crate) installed_calls: FxHashSet<Span>,
     /// The calls that [keep addresses](Behaviour::KeepsAddresses).
@@ -53,6 +55,7 @@ impl Externals {
             may_interfere: constructs(Construct::may_interfere).next().is_some(),
             confined_calls: with_assignments(module, constructs(Construct::keeps_to_arguments)),
             own_memory_calls: with_assignments(module, calls(Behaviour::YieldsOwnMemory)),
+            lent_memory_calls: with_assignments(module, calls(Behaviour::YieldsLentMemory)),
             installed_calls: with_assignments(module, calls(Behaviour::IsInstalled)),
             keeping_calls: with_assignments(module, calls(Behaviour::KeepsAddresses)),
             unchecked_calls: unchecked.map(|guard| guard.span).collect(),

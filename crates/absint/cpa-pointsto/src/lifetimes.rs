@@ -110,7 +110,7 @@ impl Transfer<'_> {
         }
         let first = path.effects.len();
         path.effects.push(Effect::Release(pointer.targets));
-        if pointer.is_wild() {
+        if pointer.may_reach_escaped() {
             self.memory.escape_reach(&pointer, Use::Release);
             path.effects.push(Effect::WildRelease(kinds));
         }
@@ -124,7 +124,9 @@ impl Transfer<'_> {
             let has_kind = self.memory.sets.digest(value.targets).traits.intersects(kinds);
             if value.is_wild()
                 || has_kind && self.memory.sets.intersect(value.targets, pointer.targets)
-                || has_kind && pointer.is_wild() && self.ask(Question::HasEscaped(value.targets))
+                || has_kind
+                    && pointer.may_reach_escaped()
+                    && self.ask(Question::HasEscaped(value.targets))
             {
                 path.state[slot].flags |= Flags::DANGLING;
             }

@@ -8,12 +8,17 @@
 //!
 //! A guard ends each execution in which that store leaves `title`. So the target of `text` has the bounds of the array, and
 //! the store changes no other member. [`cfa::MemberPointers`] says where bounds go and where they are checked; any other
-//! operation drops them, so no object holds any. A library model gets bounds only for an argument through which all its writes are checked.
+//! operation drops them. A library model gets bounds only for an argument through which all its writes are checked.
+//!
+//! A test case knows no bounds for a stored pointer once an address in its object has become an integer, so they are dropped then.
 
-use cfa::{BoundsSource, ExprId, FuncId, ObjectOp, Op, Receiver, Scope, VarId};
+use cfa::{
+    BoundsSource, ExprId, FuncId, Holder, MemberPointer, ObjectOp, Op, Receiver, Scope, VarId,
+};
 use numeric::Interval;
 
 use crate::domain::Path;
+use crate::effects::Question;
 use crate::memory::Place;
 use crate::offsets::{Bytes, Elements, Offsets};
 use crate::state::{Operator, Slot, Term};
@@ -26,19 +31,19 @@ impl Transfer<'_> {
         self.contexts[self.unit].users_call.is_some()
     }
 
-    /// `slot`, the value of `operand`, as that of `var`.
+    /// `slot` as the value of `var`. It is computed by the expression `operand`, unless it is loaded.
     pub(crate) fn for_variable(
         &mut self,
         path: &mut Path,
         var: VarId,
-        operand: ExprId,
+        operand: Option<ExprId>,
         slot: Slot,
     ) -> Slot {
         let data = self.checked.var(var);
         if data.scope != Scope::Global && (data.temporary || self.is_in_model()) {
             return slot;
         }
-        self.for_receiver(path, Receiver::Variable(var), Some(operand), slot)
+        self.for_receiver(path, Receiver::Variable(var), operand, slot)
     }
 
     /// `slot`, the value of `arg`, as one of the arguments `args` of `callee`.
@@ -59,7 +64,7 @@ impl Transfer<'_> {
     }
 
     /// `slot`, with the bounds that the current edge gives to `receiver` with its `operand`.
-    fn for_receiver(
+    pub(crate) fn for_receiver(
         &mut self,
         path: &mut Path,
         receiver: Receiver,
@@ -94,7 +99,7 @@ impl Transfer<'_> {
         }
         let Some((array, reach)) = self.subscript(path, base, place) else { return targets };
         let starts = self.memory.sets.apply(array, Operation::Move(reach.starts));
-        self.memory.sets.apply(targets, Operation::Bound(starts, reach.bytes))
+        self.memory.sets.apply(targets, Operation::Bound(starts, reach.bytes, Holder::Variable))
     }
 
     /// If `base` is an element of an array in several structures, as `&list[i].name[j]` is: the targets of that array, and
@@ -123,17 +128,29 @@ impl Transfer<'_> {
             return targets;
         }
         let (checked, operand) = (self.checked, operand.map(|id| self.tables.unplaced[id.index()]));
+        // A load may write to the variable itself.
+        let is_meant = |it: &&MemberPointer| {
+            Some(it.pointer) == operand
+                || matches!((it.source, receiver), (BoundsSource::Held(_), Receiver::Variable(_)))
+        };
         let mut listed = checked.module.member_pointers.of(checked.edge(self.edge).span, receiver);
-        match listed.find(|it| Some(it.pointer) == operand).map(|it| it.source) {
-            Some(BoundsSource::Variable) => targets,
-            Some(BoundsSource::Array { start, size })
+        let operation = match listed.find(is_meant).map(|it| (it.source, it.holder)) {
+            Some((BoundsSource::Held(Holder::Class(_)), _))
+                if self.memory.sets.digest(targets).has_members
+                    && self.ask(Question::IsConverted(targets)) =>
+            {
+                Operation::Unbound
+            }
+            Some((BoundsSource::Held(from), to)) => Operation::Pass(from, to),
+            Some((BoundsSource::Array { start, size }, holder))
                 if let Ok(size) = Bytes::try_from(size)
                     && let Ok(start) = self.evaluate(path, start) =>
             {
-                self.memory.sets.apply(targets, Operation::Bound(path.state[start].targets, size))
+                Operation::Bound(path.state[start].targets, size, holder)
             }
-            _ => self.memory.sets.unbounded(targets),
-        }
+            _ => return self.memory.sets.unbounded(targets),
+        };
+        self.memory.sets.apply(targets, operation)
     }
 }
 

@@ -126,6 +126,8 @@ struct ClassState {
     is_cleared: bool,
     /// Whether the class is a variable that a library defines, and so may read.
     is_foreign: bool,
+    /// Whether the program may convert an address in an object to an integer.
+    is_converted: bool,
     is_exposed: bool,
     has_escaped: bool,
     /// Whether another thread than the one that creates an object may get its address.
@@ -523,6 +525,7 @@ impl Memory {
         if !written.is_empty()
             && let Some(copy) = self.field(class, place, window)
         {
+            let written = written.unbounded(&mut self.sets);
             self.write(copy, &written);
         }
     }

@@ -4,6 +4,7 @@
 
 use std::rc::Rc;
 
+use cfa::Holder;
 use indexmap::IndexSet;
 use itertools::{EitherOrBoth, Itertools};
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -106,7 +107,9 @@ pub(crate) enum Operation {
     /// Moves each target to the start of its object.
     Starts,
     /// Gives the targets the bounds of an array of some size, which starts at one of the other targets.
-    Bound(TargetSet, Bytes),
+    Bound(TargetSet, Bytes, Holder),
+    /// Passes the bounds of the first holder to the second, and removes all others.
+    Pass(Holder, Holder),
     /// Removes such bounds.
     Unbound,
 }
@@ -117,8 +120,8 @@ pub(crate) struct TargetSets {
     /// The sets, each in ascending order.
     sets: IndexSet<Rc<[Target]>, FxBuildHasher>,
     digests: Vec<Digest>,
-    /// The member arrays, from the second [`Member`] on.
-    members: IndexSet<Elements, FxBuildHasher>,
+    /// The member arrays from the second [`Member`] on, each with who has its bounds.
+    members: IndexSet<(Elements, Holder), FxBuildHasher>,
     results: FxHashMap<(TargetSet, Operation), TargetSet>,
     overlaps: FxHashMap<[(TargetSet, Elements); 2], bool>,
 }
@@ -150,7 +153,7 @@ impl TargetSets {
 
     /// The array whose bounds `target` has, if any.
     pub(crate) fn member_of(&self, target: &Target) -> Option<Elements> {
-        target.is_bounded().then(|| self.members[target.member.index() - 1])
+        target.is_bounded().then(|| self.members[target.member.index() - 1].0)
     }
 
     /// The same targets, without the bounds of member arrays.
@@ -182,7 +185,7 @@ impl TargetSets {
         targets.sort();
         let mut merged = Vec::with_capacity(targets.len());
         for group in by_class(&targets) {
-            if self.class(group[0].class).traits.contains(Traits::LITERAL) {
+            if self.class(group[0].class).traits.intersects(Traits::LITERAL | Traits::UNMODELLED) {
                 merged.push(Target::new(group[0].class, Offsets::ALL));
             } else if group.last().is_some_and(Target::is_bounded) {
                 merge_by_members(group, &mut merged);
@@ -237,7 +240,10 @@ impl TargetSets {
         let targets = match operation {
             Operation::Union(other) => self.extended(set, other, false),
             Operation::Widening(other) => self.extended(set, other, true),
-            Operation::Bound(starts, size) => self.bounded(set, starts, size),
+            Operation::Bound(starts, size, holder) => self.bounded(set, starts, size, holder),
+            Operation::Pass(from, to) => {
+                Rc::clone(self.get(set)).iter().map(|it| self.passed(it, from, to)).collect()
+            }
             _ => self.get(set).iter().filter_map(|&it| self.image(it, operation)).collect(),
         };
         let result = if targets[..] == self.get(set)[..] { set } else { self.of(targets) };
@@ -261,7 +267,13 @@ impl TargetSets {
     }
 
     /// The targets of `set`, each with the bounds of the arrays of `bytes` bytes at the `starts` in its class.
-    fn bounded(&mut self, set: TargetSet, starts: TargetSet, bytes: Bytes) -> Vec<Target> {
+    fn bounded(
+        &mut self,
+        set: TargetSet,
+        starts: TargetSet,
+        bytes: Bytes,
+        holder: Holder,
+    ) -> Vec<Target> {
         let mut targets = Vec::new();
         for groups in aligned(&self.sets[set.index()], &self.sets[starts.index()]) {
             let (own, starts) = groups.or_default();
@@ -270,12 +282,26 @@ impl TargetSets {
             }
             for start in starts {
                 let array = Elements { starts: start.offsets.unbounded(), bytes };
-                let number =
-                    if array.have_gaps() { self.members.insert_full(array).0 + 1 } else { 0 };
+                let number = if array.have_gaps() {
+                    self.members.insert_full((array, holder)).0 + 1
+                } else {
+                    0
+                };
                 targets.extend(own.iter().map(|&it| Target { member: Member::new(number), ..it }));
             }
         }
         targets
+    }
+
+    fn passed(&mut self, target: &Target, from: Holder, to: Holder) -> Target {
+        let bounds = target.member.index().checked_sub(1).map(|at| self.members[at]);
+        match bounds.filter(|&(_, holder)| holder == from) {
+            Some((array, _)) => Target {
+                member: Member::new(self.members.insert_full((array, to)).0 + 1),
+                ..*target
+            },
+            None => target.unbounded(),
+        }
     }
 
     /// What an operation with one operand makes of `target`.
@@ -300,8 +326,11 @@ impl TargetSets {
             Operation::Without(_) => offsets,
             Operation::Starts => return Some(Target::new(target.class, Offsets::ZERO)),
             Operation::Unbound => return Some(target.unbounded()),
-            Operation::Union(_) | Operation::Widening(_) | Operation::Bound(..) => {
-                unreachable!("it has two operands")
+            Operation::Union(_)
+            | Operation::Widening(_)
+            | Operation::Bound(..)
+            | Operation::Pass(..) => {
+                unreachable!("it needs more than the target")
             }
         };
         Some(Target { offsets, ..target })

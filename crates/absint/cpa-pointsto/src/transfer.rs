@@ -4,7 +4,7 @@
 use cfa::firmware::External;
 use cfa::{
     CheckedModule, Choice, Construct, CopyShape, EdgeId, ExprId, Exprs, Filling, HavocOrigin,
-    IntTy, ObjectOp, Op, Query, VarId,
+    IntTy, ObjectOp, Op, Query, Receiver, VarId,
 };
 use cfa_analysis::slot_of;
 use cpa_core::domain::{Alarms, Unit};
@@ -12,6 +12,7 @@ use mem_tables::Tables;
 use numeric::Interval;
 
 use crate::accesses::Address;
+use crate::blocks::unit_type;
 use crate::classes::Traits;
 use crate::contexts::Contexts;
 use crate::domain::Path;
@@ -69,7 +70,7 @@ impl Transfer<'_> {
                     slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
                 }
                 self.keep_provenance(var, &path.state[slot]);
-                let slot = self.for_variable(path, var, value, slot);
+                let slot = self.for_variable(path, var, Some(value), slot);
                 self.assign(path, var, slot);
                 self.allow_for_later_jumps(path)?;
             }
@@ -83,12 +84,14 @@ impl Transfer<'_> {
                 let address = self.valid_address(path, addr, ty, false)?;
                 let slot = self.load(path, address, ty)?;
                 self.note_result(path, slot);
+                let slot = self.for_variable(path, var, None, slot);
                 self.assign(path, var, slot);
             }
             Op::Store { addr, value, .. } => {
                 let ty = self.exprs.ty(value);
                 let slot = self.copy_of(path, value, ty)?;
-                let slot = self.unbounded(path, slot);
+                let receiver = Receiver::Memory(self.checked.edge(self.edge).span.start);
+                let slot = self.for_receiver(path, receiver, Some(value), slot);
                 // An initialiser may write to a constant.
                 let is_write = !self.tables.startup.contains(self.edge.index());
                 let address = self.valid_address(path, addr, ty, is_write)?;
@@ -127,7 +130,7 @@ impl Transfer<'_> {
     }
 
     /// The value that `var` gets from the current havoc.
-    fn arbitrary(&self, var: VarId, origin: &HavocOrigin) -> Value {
+    fn arbitrary(&mut self, var: VarId, origin: &HavocOrigin) -> Value {
         let (data, is_startup) =
             (self.checked.var(var), self.tables.startup.contains(self.edge.index()));
         let is_word = data.ty.bits == self.memory.word.bits;
@@ -151,7 +154,7 @@ impl Transfer<'_> {
             _ => false,
         };
         if self.tables.is_pointer[var.index()] || may_be_address && is_word && is_startup {
-            return Value::unknown(self.supplied_pointers(), data.ty);
+            return self.supplied(data.ty);
         }
         let mut number = Value::any_number(data.ty);
         if may_be_address {
@@ -160,8 +163,8 @@ impl Transfer<'_> {
         }
         // Not each pointer that the library returns is known to be one.
         if matches!(origin, HavocOrigin::Unmodelled { .. }) && is_wide && !data.ty.signed {
-            if is_word && self.supplied_pointers() == Flags::ESCAPED {
-                return Value::unknown(Flags::ESCAPED, data.ty);
+            if is_word && self.supplied_pointers().intersects(Flags::ESCAPED | Flags::UNMODELLED) {
+                return self.supplied(data.ty);
             }
             number.flags |= Flags::OF_EXPOSED;
         }
@@ -195,14 +198,12 @@ impl Transfer<'_> {
                         } else {
                             Value::NONE
                         };
-                        if has_pointers {
-                            let wild = self.supplied_pointers();
-                            let foreign = |ty| Value::unknown(wild, ty).derived_from(&source);
-                            self.fill(path, to, length, unit as Bytes, foreign)?;
+                        let (unit, value) = if has_pointers {
+                            (unit as Bytes, self.supplied(unit_type(unit as Bytes)))
                         } else {
-                            let number = |ty| Value::any_number(ty).derived_from(&source);
-                            self.fill(path, to, length, 1, number)?;
-                        }
+                            (1, Value::any_number(unit_type(1)))
+                        };
+                        self.fill(path, to, length, unit, value.derived_from(&source))?;
                     }
                 }
             }

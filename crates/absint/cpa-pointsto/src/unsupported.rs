@@ -4,7 +4,7 @@
 //! A call that [keeps to its arguments](Construct::keeps_to_arguments) is followed by a fill or a query of the
 //! object of each argument, and by a havoc of its result. Those objects escape, and the result points into an escaped one.
 
-use cfa::{Construct, ExprId, HavocOrigin, Op, VarId};
+use cfa::{Construct, ExprId, HavocOrigin, IntTy, Op, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::Use;
 use numeric::Interval;
@@ -12,6 +12,7 @@ use numeric::Interval;
 use crate::classes::{Size, Traits};
 use crate::domain::Path;
 use crate::effects::{Effect, Later, Question, Scope};
+use crate::memory::Site;
 use crate::state::Slot;
 use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
@@ -36,8 +37,23 @@ impl Transfer<'_> {
             && self.syntax.externals.installed_calls.contains(&self.checked.edge(self.edge).span)
     }
 
-    /// The kind of the pointers that the current edge gets from outside the program. Memory of the C library counts as
-    /// an escaped object. Any other installed library knows the exposed objects too.
+    /// Any number of type `ty`, or any pointer that the current edge may get from outside the program.
+    pub(crate) fn supplied(&mut self, ty: IntTy) -> Value {
+        let wild = self.supplied_pointers();
+        if wild != Flags::UNMODELLED {
+            return Value::unknown(wild, ty);
+        }
+        let pointer = self.memory.unmodelled_memory(Site { edge: self.edge, unit: self.unit });
+        let (number, sets) = (Value::any_number(ty), &mut self.memory.sets);
+        if ty.bits == self.memory.word.bits {
+            number.join(&pointer, sets)
+        } else {
+            number.computed_from(&pointer, sets)
+        }
+    }
+
+    /// The kind of those pointers. The C library knows its own memory and the escaped objects, and any other installed
+    /// library knows the exposed objects too.
     pub(crate) fn supplied_pointers(&self) -> Flags {
         if self.is_in_installed_call() {
             return Flags::FORGED;
@@ -45,8 +61,12 @@ impl Transfer<'_> {
         let (module, span) = (&self.checked.module, self.memory.spills.span);
         let is_of_library = if self.tables.startup.contains(self.edge.index()) {
             module.library_variables.contains(&span) || self.is_environment()
+        } else if self.is_in_confined_call() {
+            true
+        } else if self.syntax.externals.own_memory_calls.contains(&span) {
+            return Flags::UNMODELLED;
         } else {
-            self.is_in_confined_call() || self.syntax.externals.own_memory_calls.contains(&span)
+            self.syntax.externals.lent_memory_calls.contains(&span)
         };
         if is_of_library { Flags::ESCAPED } else { Flags::FOREIGN }
     }
@@ -74,12 +94,13 @@ impl Transfer<'_> {
         let pointer = self.pointer(path, slot);
         let [theirs, own] = [pages, pointer].map(|it| self.memory.sets.digest(it.targets).traits);
         let variables = Traits::DECLARED | Traits::LITERAL | Traits::STACK;
-        Ok(pointer.is_wild() && pages.may_have_object()
+        Ok(pointer.may_reach_escaped() && pages.may_have_object()
+            || pointer.is_wild() && pages.is_wild()
             || pages.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN)
             || !pages.sources.is_empty()
             || theirs.intersects(variables) && own.intersects(variables)
             || self.memory.sets.intersect(pages.targets, pointer.targets)
-            || pages.is_wild() && self.ask(Question::HasEscaped(pointer.targets)))
+            || pages.may_reach_escaped() && self.ask(Question::HasEscaped(pointer.targets)))
     }
 
     /// Lets a call that keeps to its arguments write to all that the pointer or number `slot` may reach.
@@ -169,8 +190,9 @@ impl Transfer<'_> {
         let is_data = |class| self.memory.sets.class(class).size != Size::of(Interval::constant(0));
         let may_be_data =
             pointer.is_wild() || self.memory.sets.classes(pointer.targets).any(is_data);
-        let may_be_rom =
-            pointer.flags.contains(Flags::STRAY) && !self.checked.module.device_memory.is_empty();
+        // An indeterminate pointer has no target, here as in an access.
+        let may_be_rom = pointer.flags.intersects(Flags::NUMERIC | Flags::DISPLACED | Flags::WILD)
+            && !self.checked.module.device_memory.is_empty();
         if pointer.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN)
             || may_be_rom
             || may_be_data && self.tables.may_execute_data

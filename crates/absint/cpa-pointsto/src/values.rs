@@ -46,10 +46,16 @@ bitflags::bitflags! {
         const OF_FOREIGN = 1 << 12;
         /// A stray pointer that is made from a large number without provenance.
         const NUMERIC = 1 << 13;
+        /// A pointer into memory that a call of the library has yielded, and that no model describes. That is no object of the program.
+        const UNMODELLED = 1 << 14;
+        /// A stray pointer that is made from a small number, or by adding to a pointer without an object.
+        const DISPLACED = 1 << 15;
         /// The provenance of a number, besides its [sources](Value::sources).
         const PROVENANCE = Self::OF_EXPOSED.bits() | Self::OF_FOREIGN.bits();
+        /// The pointers that may reach escaped objects of the program.
+        const FAR = Self::ESCAPED.bits() | Self::FORGED.bits() | Self::FOREIGN.bits();
         /// The pointers that may reach other objects than their targets.
-        const WILD = Self::ESCAPED.bits() | Self::FORGED.bits() | Self::FOREIGN.bits();
+        const WILD = Self::FAR.bits() | Self::UNMODELLED.bits();
         /// What a wild pointer may be until an access through it has succeeded.
         const UNCHECKED = Self::STRAY.bits() | Self::DANGLING.bits() | Self::READ_ONLY.bits()
             | Self::UNWRITTEN.bits();
@@ -215,6 +221,10 @@ impl Value {
         self.flags.intersects(Flags::WILD)
     }
 
+    pub(crate) fn may_reach_escaped(&self) -> bool {
+        self.flags.intersects(Flags::FAR)
+    }
+
     pub(crate) fn may_have_object(&self) -> bool {
         !self.targets.is_empty() || self.is_wild()
     }
@@ -285,7 +295,7 @@ impl Value {
         self.zeros = MAX_ZEROS;
         self.flags |= Flags::STRAY;
         match (is_small, self.has_provenance()) {
-            (true, _) => self,
+            (true, _) => Self { flags: self.flags | Flags::DISPLACED, ..self },
             (false, true) => self.or_wild(Flags::FORGED),
             (false, false) => Self { flags: self.flags | Flags::NUMERIC, ..self },
         }
@@ -294,7 +304,7 @@ impl Value {
     /// Keeps only the part of a [pointer](Self::as_pointer) that has an object.
     pub(crate) fn assume_object(&mut self) {
         self.numbers = NO_NUMBERS;
-        self.flags -= Flags::ZERO | Flags::STRAY | Flags::NUMERIC;
+        self.flags -= Flags::ZERO | Flags::STRAY | Flags::NUMERIC | Flags::DISPLACED;
     }
 
     /// Improves the bounds of a pointer by what its targets imply.
@@ -318,7 +328,7 @@ impl Value {
         }
         self.flags -= Flags::UNINITIALISED;
         if !self.has_object() {
-            self.flags |= Self::INDETERMINATE.flags;
+            self.flags |= Self::INDETERMINATE.flags | Flags::DISPLACED;
             self.numbers = Self::INDETERMINATE.numbers;
         }
         if self.may_have_object() {
@@ -336,12 +346,18 @@ impl Value {
         self
     }
 
+    /// The same value, without the bounds of member arrays.
+    pub(crate) fn unbounded(self, sets: &mut TargetSets) -> Self {
+        Self { targets: sets.unbounded(self.targets), ..self }
+    }
+
     /// The same value, with its pointers at any offsets in their objects.
     pub(crate) fn anywhere(self, sets: &mut TargetSets) -> Self {
         if self.targets.is_empty() {
             return self;
         }
-        let targets = sets.apply(self.targets, Operation::Move(Offsets::ALL));
+        let targets = sets.unbounded(self.targets);
+        let targets = sets.apply(targets, Operation::Move(Offsets::ALL));
         Self { targets, before: Bytes::MIN, room: Bytes::MIN, written: Words::NONE, ..self }
     }
 

@@ -20,6 +20,7 @@ const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::SharesMemory, Behaviour::SharesMemory),
     (Fact::OnlyDetaches, Behaviour::OnlyDetaches),
     (Fact::YieldsOwnMemory, Behaviour::YieldsOwnMemory),
+    (Fact::YieldsLentMemory, Behaviour::YieldsLentMemory),
     (Fact::ReleasesNoBlock, Behaviour::ReleasesNoBlock),
     (Fact::CallsMeanwhile, Behaviour::CallsMeanwhile),
     (Fact::SendsBytes, Behaviour::SendsBytes),

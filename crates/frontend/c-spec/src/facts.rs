@@ -98,8 +98,10 @@ facts! {
     SharesMemory,
     /// Changes nothing but whether such memory is there.
     OnlyDetaches,
-    /// Returns and stores only pointers to memory of the library, or to what an unsupported call has been given.
+    /// Returns and stores only pointers to memory of the library, except in its unsupported calls.
     YieldsOwnMemory,
+    /// Returns and stores only pointers to memory of the library, or to what it has been given to keep or in an unsupported call.
+    YieldsLentMemory,
     /// Releases no block of the heap that the program may know, although some of its calls are unsupported.
     ReleasesNoBlock,
     /// Is a spelling of `mmap`.

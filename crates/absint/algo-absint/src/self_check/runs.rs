@@ -11,6 +11,7 @@ use itertools::Itertools;
 use module_interp::{Advance, Concretisation, Execution, Mismatch};
 use rustc_hash::FxHashMap;
 
+use super::derivations::Derivations;
 use super::{STEPS_PER_RUN, SelfCheck};
 use crate::blocks::Functions;
 use crate::erased::{AnyDomain, State};
@@ -135,6 +136,7 @@ impl SelfCheck {
 impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     /// Runs `execution`. Fails with the first location at which it contradicts the pass.
     fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), (NodeId, Mismatch)> {
+        let mut derivations = Derivations::default();
         for _ in 0..STEPS_PER_RUN {
             let node = execution.node();
             if self.is_excluded_trap(node) {
@@ -147,7 +149,13 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
                 comparison.map_err(here)?;
             }
             match advance {
-                Advance::Completed(_) | Advance::Entered => {}
+                Advance::Completed(edge) => {
+                    let op = &self.claims.checked.module.graph.edges[edge].op;
+                    if derivations.may_hide_fault(op, || self.require_alarm(edge, None).is_ok()) {
+                        break;
+                    }
+                }
+                Advance::Entered => {}
                 Advance::Failed(edge, fault) => {
                     return self.require_alarm(edge, fault).map_err(here);
                 }

@@ -11,6 +11,7 @@ use cfa::{CheckedModule, Choice, EdgeId, Fault, HavocOrigin, Op, PointId, Var};
 use module_interp::{Advance, Execution};
 use rustc_hash::FxBuildHasher;
 
+use super::derivations::Derivations;
 use super::runs::is_decisive;
 
 const RUNS: usize = 6;
@@ -31,7 +32,7 @@ pub fn spot_check(checked: &CheckedModule, proved: &BTreeSet<PointId>) -> Option
     for run in 0..RUNS {
         let mut execution =
             Execution::of_module(checked, &leaving, BYTES_PER_EDGE * max_edges as u64);
-        let mut inputs = 0;
+        let (mut inputs, mut derivations) = (0, Derivations::default());
         for _ in 0..max_edges {
             let point = PointId::from(execution.node());
             if proved.contains(&point) {
@@ -40,7 +41,13 @@ pub fn spot_check(checked: &CheckedModule, proved: &BTreeSet<PointId>) -> Option
             match execution.step() {
                 Advance::Entered => {}
                 Advance::Completed(at) => {
-                    if let Op::Havoc { var, ref origin } = module.graph.edges[at].op
+                    let (edge, op) = (EdgeId::new(at), &module.graph.edges[at].op);
+                    let is_open =
+                        || proved_guard(checked, proved, edge, Fault::OutOfBoundsWrite).is_none();
+                    if derivations.may_hide_fault(op, is_open) {
+                        break;
+                    }
+                    if let Op::Havoc { var, ref origin } = *op
                         && is_data(origin)
                     {
                         execution.choose_input(var, input(checked.var(var), run, inputs));

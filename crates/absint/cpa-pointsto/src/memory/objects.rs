@@ -174,6 +174,22 @@ impl Memory {
         Value::pointer(self.sets.start_of(class), wanted.least)
     }
 
+    /// The pointer into the memory that the library yields at `site`. It may hold anything, like an escaped object.
+    pub(crate) fn unmodelled_memory(&mut self, site: Site) -> Value {
+        if !self.sites.contains_key(&site) {
+            let class = self.add_class(Description {
+                traits: Traits::UNMODELLED | Traits::LIBRARY | Traits::HEAP | Traits::ADDRESSABLE,
+                size: Size::ANY,
+                contents: Contents::Input,
+                source: Source::Object(Origin::Allocated(site.edge)),
+            });
+            self.classes[class.index()].has_escaped = true;
+            self.sites.insert(site, [class].into());
+        }
+        let targets = self.sets.start_of(self.sites[&site][0]);
+        Value::pointer(targets, 0).or_wild(Flags::UNMODELLED)
+    }
+
     fn describe_allocation(&self, edge: EdgeId, origin: EdgeId, size: Size) -> Description {
         let Op::Alloc { kind, .. } = self.checked.module.graph[edge].op else {
             unreachable!("a site allocates")

@@ -204,9 +204,12 @@ impl Lower<'_> {
                     );
                 }
                 let value = self.convert_implicitly(value, &ty, range);
-                if let Place::Memory(address) = target.place {
-                    self.note_guarded_write(left, address, range);
-                }
+                self.note_assigned_bounds(
+                    &target.place,
+                    [left, right],
+                    op.is_none().then_some(value),
+                    range,
+                );
                 let value = self.write(&target, value, range);
                 self.end_atomic(&target, begin, range);
                 value

@@ -134,7 +134,7 @@ impl Portfolio {
         // The engine may not know yet that the target is closed.
         let reached = violation(&event).map(|found| found.end(self.problem.original()));
         let is_new = reached.is_some_and(|target| self.problem.facts.is_open(target));
-        if let Some(error) = reached.and_then(|target| self.problem.contradiction_at(target)) {
+        if let Some(error) = violation(&event).and_then(|run| self.problem.contradiction_by(run)) {
             self.errors.push(error);
             self.ending = Some(Ending::Finished);
         }

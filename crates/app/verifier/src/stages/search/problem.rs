@@ -103,8 +103,10 @@ impl Problem {
         }
         let rerun = Concretisation { from: analysed, run, to: complete, targets: &targets };
         match rerun.if_short(&share_to_concretise(cx)) {
-            Ok(Some(found)) => Err(self.contradiction(found.end(complete))),
-            Ok(None) | Err(_) => Ok(()),
+            Ok(Some(found)) if !chooses_derivation(complete, &found) => {
+                Err(self.contradiction(found.end(complete)))
+            }
+            Ok(_) | Err(_) => Ok(()),
         }
     }
 
@@ -123,9 +125,11 @@ impl Problem {
         exempt.filter_map(|guard| guard.target).chain(unsupported_accesses(program)).chain(traps)
     }
 
-    /// The error to report if an execution that reaches `target` contradicts a proof.
-    pub(super) fn contradiction_at(&self, target: NodeId) -> Option<Error> {
+    /// The error to report if a `run` of the original program contradicts a proof.
+    pub(super) fn contradiction_by(&self, run: &Counterexample) -> Option<Error> {
+        let target = run.end(self.original());
         let is_excluded = self.facts.is_unreachable(target)
+            && !chooses_derivation(self.original(), run)
             && self.reachable_despite_proofs().all(|exempt| exempt != target);
         is_excluded.then(|| self.contradiction(target))
     }
@@ -150,6 +154,16 @@ impl Problem {
 
 fn share_to_concretise(cx: &Cx) -> Cx {
     cx.share(CONCRETISATION_STEPS + cx.steps() * 2)
+}
+
+/// Whether `run` chooses from which member array a pointer is derived. It [may then leave that array](cfa::MemberPointers),
+/// and go on to a check that is never the first to fail.
+fn chooses_derivation(program: &Program, run: &Counterexample) -> bool {
+    let later = run.rest.iter().flat_map(|rest| &rest.inputs).map(|&(edge, _)| edge);
+    let mut edges = run.steps.iter().map(|step| step.edge()).chain(later);
+    edges.any(|edge| {
+        matches!(program.edge(edge).op, cfa::Op::Havoc { origin: cfa::HavocOrigin::Derivation, .. })
+    })
 }
 
 #[cfg(test)]

@@ -154,7 +154,11 @@ impl<'a> Lower<'a> {
             let Position { offset, size } = match (args.get(index), &values[index]) {
                 (Some(&arg), &Val::Int(value, _)) => {
                     let derivation = self.derivations().converted(arg, &ty);
-                    self.note_member_pointer(Receiver::Parameter(func), (value, derivation), range);
+                    self.note_member_pointer(
+                        (Receiver::Parameter(func), None),
+                        (value, derivation),
+                        range,
+                    );
                     self.received_position(arg, value, &ty)
                 }
                 _ => self.no_position(),
@@ -269,10 +273,11 @@ impl<'a> Lower<'a> {
     ) {
         let (unit, ty) = (self.unit(), &self.unit().declaration(id).ty);
         let Some((_, ghosts)) = self.bounded_variable(id) else {
+            self.note_pointer_for_class(Receiver::Variable(var), (value, source), range);
             return self.store(var, value, range);
         };
         let derivation = self.derivations().converted(source, ty);
-        self.note_member_pointer(Receiver::Variable(var), (value, derivation), range);
+        self.note_member_pointer((Receiver::Variable(var), None), (value, derivation), range);
         if matches!(derivation, Some(Derivation::Held(at)) if unit.resolve(at) == Some(id)) {
             return self.store(var, value, range);
         }
