@@ -154,7 +154,7 @@ fn looks_like_harness(
             Mention::Function(name) => {
                 let is_defined = !mentions.definitions(name, Some(body.unit)).is_empty();
                 has_called |= is_defined;
-                sets_up_process |= name == "atexit" || name == "main";
+                sets_up_process |= matches!(name, "atexit" | "on_exit" | "main");
                 asserts_about_call |= is_defined && (at as usize) < assertion_end;
             }
             Mention::Object { object, used, .. } => {

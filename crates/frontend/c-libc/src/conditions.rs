@@ -174,7 +174,11 @@ impl<'a> Uses<'a> {
             "ANY_WITHOUT_MODEL" => self.lacks_model(),
             "ANY_SLEEP" => self.functions.iter().any(|name| sleeps(name)),
             "ANY_FORK" => self.forks,
-            "ANY_EXIT_HANDLER" if self.names.contains("atexit") => true,
+            "ANY_EXIT_HANDLER"
+                if ["atexit", "on_exit"].iter().any(|it| self.names.contains(it)) =>
+            {
+                true
+            }
             "UNMODELLED_SYNCHRONISATION" => {
                 self.functions.iter().any(|name| hides_synchronisation(name))
             }

@@ -146,6 +146,7 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("flockfile", &[names::WAIT_FOR_STREAM]),
     ("ftrylockfile", &[names::WAIT_FOR_STREAM]),
     ("atexit", &["__run_exit_handlers"]),
+    ("on_exit", &["__run_exit_handlers"]),
     ("signal", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
     ("sigaction", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
     ("qsort", &["__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"]),

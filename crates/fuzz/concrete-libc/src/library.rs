@@ -272,7 +272,8 @@ pub(crate) struct Libc {
     pub(crate) program_name: Address,
     /// The data of the latest call of a fuzz target.
     pub(crate) fuzz_data: Address,
-    pub(crate) exit_handlers: Vec<Address>,
+    /// Those of `on_exit` have an argument.
+    pub(crate) exit_handlers: Vec<(Address, Option<Address>)>,
     pub(crate) files: FileSystem,
     pub(crate) real_files: Option<RealFiles>,
     pub(crate) descriptors: Descriptors,

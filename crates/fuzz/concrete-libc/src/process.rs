@@ -33,7 +33,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("_exit _Exit", |call| Err(Stop::Exit(call.int(0)).into())),
     function("trap", |_| Err(Stop::Signal(libc::SIGABRT).into())),
     function("atexit", |call| {
-        call.libc.exit_handlers.push(call.argument(0));
+        call.libc.exit_handlers.push((call.argument(0), None));
+        Ok(0)
+    }),
+    function("on_exit", |call| {
+        call.libc.exit_handlers.push((call.argument(0), Some(call.argument(1))));
         Ok(0)
     }),
     function("__assert_fail __assert_perror_fail __assert", |call| {
@@ -467,8 +471,9 @@ impl Call<'_> {
 
     /// Runs the exit handlers and the destructors, and ends the process.
     pub(crate) fn exit(&mut self, status: i32) -> Outcome {
-        while let Some(handler) = self.libc.exit_handlers.pop() {
-            self.call_back(handler, &[])?;
+        while let Some((handler, argument)) = self.libc.exit_handlers.pop() {
+            let arguments = argument.map(|argument| [u64::from(status as u32), argument]);
+            self.call_back(handler, arguments.as_ref().map_or(&[], |it| it))?;
         }
         let code = Arc::clone(self.machine.code());
         for &destructor in &code.executable().symbols.destructors {

@@ -58,7 +58,7 @@ void __become_child(void) {
 }
 
 int fork(void) {
-  IF_USED(pthread_atfork shmat) __interfering("'fork' in a program that calls 'pthread_atfork' or 'shmat'");
+  IF_USED(pthread_atfork) __interfering("'fork' in a program that calls 'pthread_atfork'");
   IF_USED(pthread_create thrd_create) __unsupported("'fork' in a program with threads");
   if (__status()) return -1;
   if (!__VERIFIER_nondet_bool()) return __new_child();

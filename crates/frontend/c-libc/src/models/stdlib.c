@@ -87,35 +87,43 @@ float strtof(const char *text, char **end) { return __real_number(text, end, 1);
 double atof(const char *text) { return strtod(text, 0); }
 
 // Registers a handler of `exit` or `quick_exit`, or runs those in reverse order of registration.
-static void __at_exit(int quick, int run, void (*handler)(void)) {
-  static struct entry { struct entry *next; void (*handler)(void); } *latest[2];
+// A handler of `on_exit` is given as `other`, with its `argument`.
+static void __at_exit(int quick, int run, void (*handler)(void), void (*other)(int, void *), void *argument) {
+  static struct entry { struct entry *next; void (*handler)(void), (*other)(int, void *); void *argument; } *latest[2];
   struct entry *entry;
   if (!run) {
     entry = __new_object(sizeof *entry, sizeof(void *));
     entry->next = latest[quick];
     entry->handler = handler;
+    IF_USED(on_exit) entry->other = other, entry->argument = argument;
     latest[quick] = entry;
     return;
   }
   while ((entry = latest[quick])) {
     latest[quick] = entry->next;
+    IF_USED(on_exit) if (entry->other) { entry->other(__unmodelled_int(), entry->argument); continue; }
     entry->handler();
   }
 }
 
 int atexit(void (*handler)(void)) {
-  __at_exit(0, 0, handler);
+  __at_exit(0, 0, handler, 0, 0);
   return 0;
 }
 
-void __run_exit_handlers(void) { __at_exit(0, 1, 0); }
+int on_exit(void (*handler)(int, void *), void *argument) {
+  __at_exit(0, 0, 0, handler, argument);
+  return 0;
+}
+
+void __run_exit_handlers(void) { __at_exit(0, 1, 0, 0, 0); }
 
 int at_quick_exit(void (*handler)(void)) {
-  __at_exit(1, 0, handler);
+  __at_exit(1, 0, handler, 0, 0);
   return 0;
 }
 
-void __run_quick_exit_handlers(void) { __at_exit(1, 1, 0); }
+void __run_quick_exit_handlers(void) { __at_exit(1, 1, 0, 0, 0); }
 
 // Insertion sort. The order of elements that compare equal is unspecified; it cannot be observed
 // if they are bytewise equal. Another algorithm may compare any two elements, so the checks in the

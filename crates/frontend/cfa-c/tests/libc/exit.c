@@ -11,6 +11,7 @@ static void late(void) { see(1); }
 static void first(void) { see(2); }
 static void second(void) { see(3), atexit(late); }
 static void quick(void) { see(4); }
+static void with_argument(int status, void *argument) { see(*(char *)argument); }
 static void fail(int with_errno, ...) {
   va_list list;
   va_start(list, with_errno);
@@ -21,6 +22,7 @@ static void cases(void) {
   SEE(atexit, first), SEE(atexit, second), SEE(at_quick_exit, quick);
   CASE return;
   CASE CALL(exit, 0);
+  CASE SEE(on_exit, with_argument, "a"), SEE(atexit, late), CALL(exit, 0);
   CASE CALL(_exit, 0);
   CASE CALL(_Exit, 0);
   CASE CALL(quick_exit, 0);

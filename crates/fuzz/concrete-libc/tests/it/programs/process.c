@@ -13,6 +13,7 @@ static volatile sig_atomic_t signals;
 static void count_signal(int number) { signals += number; }
 static void first(void) { puts("registered first"); }
 static void second(void) { puts("registered second"); }
+static void third(int status, void *text) { printf("%s %d\n", (char *)text, status); }
 __attribute__((constructor)) static void before(void) { puts("before main"); }
 __attribute__((destructor)) static void after(void) { puts("after main"); }
 
@@ -61,6 +62,7 @@ int main(int argc, char **argv) {
   block = realloc(strcpy(block, "grown"), 5000);
   printf("%s %d\n", block, malloc(-1) == NULL);
   atexit(first);
+  on_exit(third, "status");
   atexit(second);
   exit(257);
 }
