@@ -47,7 +47,8 @@ glob(pattern, flags, on_error, found): reads string pattern; calls on_error?(sta
     when (flags & 32) != 0 { unchecked "the paths of an earlier call" };
     inspects gl_offs of found if (flags & 8) != 0;
     inspects gl_pathc, gl_pathv of found if (flags & 32) != 0; glibc
-globfree(found): updates *found; unchecked "the paths of an earlier call";
+globfree(found): reads *found; stores any in found->gl_pathc; stores null in found->gl_pathv;
+    unchecked "the paths of an earlier call";
     inspects gl_pathv of found
 glob_pattern_p(pattern, quote): reads string pattern; returns 0..1
 wordexp(text, words, flags): reads string text; writes *words; sets environ; changes environment;

@@ -407,6 +407,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             let (value, any) = (self.one_of(values, &ty, subject)?, self.unmodelled(what, &ty));
             self.out.exprs().ite(holds, value, any)
         };
+        // Otherwise the object may keep its pointer, whose target an unmodelled one need not reach.
+        let mut is_present = is_present;
+        if matches!(ty, Type::Pointer(_)) && self.out.exprs().as_truth(holds) != Some(true) {
+            let is_changed = self.unmodelled(what, &Type::Bool);
+            let is_stored = self.out.exprs().or(holds, is_changed);
+            is_present = self.out.exprs().and(is_present, is_stored);
+        }
         Some(Some(Store {
             is_present,
             address,
