@@ -42,6 +42,8 @@ pub enum Behaviour {
     ClosesAllStreams,
     /// It is `malloc` or a relative whose failure the options decide.
     Allocates,
+    /// The objects that it allocates stand for parts of one block. They may be adjacent, and a test case does not tell them apart.
+    DividesBlock,
     /// It copies or fills as many bytes as its third argument says, at its first one.
     WritesBlock,
     /// It writes only text to the memory of the program, and so no part of an address.
@@ -73,14 +75,14 @@ pub enum Behaviour {
 }
 
 impl Behaviour {
-    fn bit(self) -> u32 {
+    fn bit(self) -> u64 {
         1 << self as u32
     }
 }
 
 /// A set of behaviours.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Behaviours(u32);
+pub struct Behaviours(u64);
 
 impl Behaviours {
     /// Whether the set has `behaviour`.

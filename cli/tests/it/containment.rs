@@ -321,10 +321,61 @@ fn a_stored_pointer_stays_in_its_member_array() {
 }
 
 #[test]
-fn a_stored_pointer_has_no_bounds_in_an_object_whose_address_is_a_number() {
-    let program =
-        with_stored_pointer("address = (unsigned long)&state; if (address == 8) return 0;");
-    assert_open_lines(&program.replace("kind];", "kind]; // OPEN"));
+fn a_test_case_that_has_lost_the_bounds_of_a_pointer_contradicts_no_proof() {
+    for code in
+        ["address = (unsigned long)&state;", "place->at = (char *)&state, place->at = state.title;"]
+    {
+        let program = format!("{LIST}{}", with_stored_pointer(code));
+        let run = Folder::with_program(&program).run(&[], &["--64", "--steplimit", "1G"]);
+        let text = String::from_utf8(run.stdout).unwrap();
+        assert!(text.contains("Verification result: ") && !text.contains("both a proof"), "{text}");
+    }
+}
+
+#[test]
+fn a_call_may_leave_a_pointer_of_the_program_as_it_is() {
+    assert_open_lines(
+        "#include <dirent.h>
+int own;
+int main(void) {
+  struct dirent **names = (void *)&own;
+  if (scandir(\".\", &names, 0, 0) >= 0) return 0;
+  *(int *)names = 9; // OPEN
+  return counts[own]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_child_with_shared_memory_withholds_no_proof() {
+    assert_open_lines(
+        "#include <sys/shm.h>
+#include <unistd.h>
+int main(void) {
+  unsigned char *shared = shmat(1, 0, 0);
+  *shared = 0; // OPEN
+  if (fork() == 0) return 0;
+  count();
+  int index = *shared;
+  return counts[index]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_handler_of_on_exit_runs_only_at_the_end() {
+    assert_open_lines(
+        "int on_exit(void (*)(int, void *), void *), last;
+static void leave(int status, void *cell) {
+  counts[*(int *)cell] = 0;
+  counts[status] = 0; // OPEN
+}
+int main(void) {
+  on_exit(leave, &last);
+  count();
+  last = 3;
+}",
+    );
 }
 
 #[test]
@@ -529,7 +580,7 @@ fn the_coarse_pass_has_no_head_start_once_all_objects_are_lost() {
         let program = format!(
             "int *foreign(void), input(void), table[4]; {functions} int main(void) {{ {trigger} {calls} }}"
         );
-        let text = output(&program, &["--cores", "1", "--steplimit", "100M", "--stats"]);
+        let text = output(&program, &["--steplimit", "100M", "--stats"]);
         let mut passes = text.lines().filter(|line| line.starts_with("Pass "));
         assert!(passes.nth(1).is_some_and(|line| line.starts_with(second)), "{text}");
     }

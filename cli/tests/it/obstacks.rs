@@ -34,12 +34,49 @@ count();",
     ));
 }
 
+/// The output of all stages for that program.
+fn default_output(code: &str) -> String {
+    let run = Folder::with_program(&with_obstack(code)).run(&[], &["--64", "--steplimit", "1G"]);
+    String::from_utf8(run.stdout).unwrap()
+}
+
 #[test]
 fn an_allocation_is_no_possible_violation() {
-    let program = with_obstack("return !obstack_alloc(&pool, 1);");
-    let run = Folder::with_program(&program).run(&[], &["--64", "--steplimit", "1G"]);
-    let text = String::from_utf8(run.stdout).unwrap();
+    let text = default_output("return obstack_alloc(&pool, 1) == obstack_alloc(&pool, 1);");
     assert!(text.contains("result: UNKNOWN") && !text.contains("possible"), "{text}");
+}
+
+#[test]
+fn a_pointer_may_be_compared_with_the_bounds_of_any_chunk() {
+    let text = default_output(
+        "struct _obstack_chunk *chunk = pool.chunk;
+void *other = &pool;
+return (void *)chunk >= other || (void *)chunk->limit < other;",
+    );
+    assert!(text.contains("Verification result: TRUE"), "{text}");
+}
+
+#[test]
+fn objects_may_be_adjacent() {
+    assert_open_lines(&with_obstack(
+        "char *mark = obstack_alloc(&pool, 0); // OPEN
+char *first = obstack_alloc(&pool, 16); // OPEN
+char *second = obstack_alloc(&pool, 16); // OPEN
+counts[(mark == first) * getchar()] = 0; // OPEN
+counts[(first + 16 == second) * getchar()] = 0; // OPEN",
+    ));
+}
+
+#[test]
+fn a_test_case_that_overruns_an_object_contradicts_no_proof() {
+    let text = default_output(
+        "int getchar(void);
+char *first = obstack_alloc(&pool, 16), *second = obstack_alloc(&pool, 16), table[2] = {0};
+*second = 0;
+for (int i = 0, end = 16 + (getchar() & 1); i < end; i++) first[i] = 9;
+return table[*second];",
+    );
+    assert!(text.contains("result: FALSE") && !text.contains("both a proof"), "{text}");
 }
 
 #[test]
@@ -65,7 +102,7 @@ counts[(unsigned long)byte & 7] = 0; // OPEN",
 fn objects_share_their_chunk_if_the_program_has_another_way_into_it() {
     assert_open_lines(&with_obstack(
         "int *start = obstack_base(&pool);
-int *number = obstack_alloc(&pool, sizeof *number); // OPEN
+int *number = obstack_alloc(&pool, sizeof *number);
 *number = 0;
 *start = 9;
 count();

@@ -95,8 +95,6 @@ pub(crate) enum Question {
     ReleasesAny(Scope),
     /// Has one of the targets escaped?
     HasEscaped(TargetSet),
-    /// May the program convert an address in one of the targets to an integer?
-    IsConverted(TargetSet),
     /// May a pointer from outside the program be in an escaped object, or have left the program?
     HasForeignPointers,
     /// May two threads reach one of the targets?
@@ -342,7 +340,6 @@ impl Effects {
             }
             Question::HasForeignPointers => memory.has_foreign_pointers(),
             Question::IsShared(targets) => memory.is_shared(targets),
-            Question::IsConverted(targets) => memory.is_converted(targets),
             Question::HandlerJumps => self.handler_jumps,
             Question::Later(effect) => self.later >= effect,
             Question::AlwaysOverruns(unit, edge) => self.certain_overruns.contains(&(unit, edge)),

@@ -302,7 +302,6 @@ impl Transfer<'_> {
         if state[slot].targets.is_empty() {
             return slot;
         }
-        self.memory.note_converted(state[slot].targets);
         state.add(Value { flags: state[slot].flags | Flags::CONVERTED, ..state[slot] })
     }
 

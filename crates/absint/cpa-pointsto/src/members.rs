@@ -9,8 +9,6 @@
 //! A guard ends each execution in which that store leaves `title`. So the target of `text` has the bounds of the array, and
 //! the store changes no other member. [`cfa::MemberPointers`] says where bounds go and where they are checked; any other
 //! operation drops them. A library model gets bounds only for an argument through which all its writes are checked.
-//!
-//! A test case knows no bounds for a stored pointer once an address in its object has become an integer, so they are dropped then.
 
 use cfa::{
     BoundsSource, ExprId, FuncId, Holder, MemberPointer, ObjectOp, Op, Receiver, Scope, VarId,
@@ -18,7 +16,6 @@ use cfa::{
 use numeric::Interval;
 
 use crate::domain::Path;
-use crate::effects::Question;
 use crate::memory::Place;
 use crate::offsets::{Bytes, Elements, Offsets};
 use crate::state::{Operator, Slot, Term};
@@ -135,12 +132,6 @@ impl Transfer<'_> {
         };
         let mut listed = checked.module.member_pointers.of(checked.edge(self.edge).span, receiver);
         let operation = match listed.find(is_meant).map(|it| (it.source, it.holder)) {
-            Some((BoundsSource::Held(Holder::Class(_)), _))
-                if self.memory.sets.digest(targets).has_members
-                    && self.ask(Question::IsConverted(targets)) =>
-            {
-                Operation::Unbound
-            }
             Some((BoundsSource::Held(from), to)) => Operation::Pass(from, to),
             Some((BoundsSource::Array { start, size }, holder))
                 if let Ok(size) = Bytes::try_from(size)

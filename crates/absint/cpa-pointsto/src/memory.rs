@@ -126,8 +126,6 @@ struct ClassState {
     is_cleared: bool,
     /// Whether the class is a variable that a library defines, and so may read.
     is_foreign: bool,
-    /// Whether the program may convert an address in an object to an integer.
-    is_converted: bool,
     is_exposed: bool,
     has_escaped: bool,
     /// Whether another thread than the one that creates an object may get its address.

@@ -59,6 +59,7 @@ pub fn keeps_addresses(specifications: &Specifications, name: &str) -> bool {
 fn behaviour_of_model(name: &str) -> Option<Behaviour> {
     match name {
         crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
+        crate::OBSTACK_OBJECT => Some(Behaviour::DividesBlock),
         "syscall" => Some(Behaviour::MakesAnySystemCall),
         "__at_exit" => Some(Behaviour::CallsExitHandlers),
         "__qsort_exchange" | "__qsort_exchange_bytes" => Some(Behaviour::ExchangesElements),

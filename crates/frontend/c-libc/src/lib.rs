@@ -123,7 +123,9 @@ pub use macros::{character_table, errno_escapes, is_errno};
 pub use mappings::note_mapped_code;
 pub use math::needs_prototype;
 pub use model_calls::{ProgramFacts, call_model};
-pub use obstacks::{OBSTACK_OBJECT, OBSTACK_RELEASE, ObstackAllocation, Obstacks, is_obstack};
+pub use obstacks::{
+    OBSTACK_OBJECT, OBSTACK_RELEASE, ObstackAllocation, Obstacks, is_obstack, is_obstack_chunk,
+};
 pub use preconditions::{check_preconditions, covers_accesses, reads_argument};
 pub(crate) use printf::printing;
 pub use scanf::{places_read, reads_characters, restricts_characters};

@@ -35,8 +35,6 @@ pub struct ObstackAllocation {
     pub is_copy: bool,
     /// Whether it appends a null character.
     pub is_terminated: bool,
-    /// The code that finishes the object, and aligns the next one.
-    pub end: Range,
 }
 
 /// The expansions in a program, by their files. There are none unless it uses its obstacks only as allocators.
@@ -92,8 +90,7 @@ fn allocation(ast: &Ast<'_>, stmts: &[StmtRef], own: &mut Vec<Range>) -> Option<
     after_declarations(ast, inner(end)?, &["__o1", "__value"])?;
     let Stmt::If(arms, _) = ast.stmt(*growth.first()?) else { return None };
     let length = find_name(ast, arms[0].0, "__len")?;
-    let end = ast.stmt_range(end);
-    let mut found = ObstackAllocation { length, is_copy: false, is_terminated: false, end };
+    let mut found = ObstackAllocation { length, is_copy: false, is_terminated: false };
     for &stmt in growth {
         if let Some(Expr::Call(_, args)) = expression(ast, stmt) {
             found.is_copy = true;
@@ -103,7 +100,7 @@ fn allocation(ast: &Ast<'_>, stmts: &[StmtRef], own: &mut Vec<Range>) -> Option<
             own.push(ast.stmt_range(stmt));
         }
     }
-    own.push(end);
+    own.push(ast.stmt_range(end));
     Some(found)
 }
 
@@ -158,13 +155,22 @@ fn enters_chunks(ast: &Ast<'_>, unit: UnitModel<'_>, own: &[Range]) -> bool {
 
 /// Whether `ty` is GNU's `struct obstack`, or leads to one.
 pub fn is_obstack(unit: UnitModel<'_>, ty: &Type) -> bool {
+    leads_to(unit, ty, "obstack", "object_base")
+}
+
+/// The same for the structure of its chunks.
+pub fn is_obstack_chunk(unit: UnitModel<'_>, ty: &Type) -> bool {
+    leads_to(unit, ty, "_obstack_chunk", "limit")
+}
+
+fn leads_to(unit: UnitModel<'_>, ty: &Type, tag: &str, member: &str) -> bool {
     match ty {
-        Type::Pointer(inner) | Type::Array(inner, ..) => is_obstack(unit, inner),
+        Type::Pointer(inner) | Type::Array(inner, ..) => leads_to(unit, inner, tag, member),
         &Type::Record(record) => {
             let record = &unit.records()[record];
             let mut members = record.members.iter().flatten();
-            record.tag.as_deref() == Some("obstack")
-                && members.any(|member| member.name.as_deref() == Some("object_base"))
+            record.tag.as_deref() == Some(tag)
+                && members.any(|it| it.name.as_deref() == Some(member))
         }
         _ => false,
     }

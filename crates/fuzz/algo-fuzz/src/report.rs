@@ -20,6 +20,8 @@ pub struct Finding {
     pub failure: Failure,
     /// The first check that the run failed earlier and continued after, if any.
     pub earlier_failure: Option<Failure>,
+    /// Whether the run may have left a member array earlier, since it did not know the bounds of a stored pointer.
+    pub has_lost_bounds: bool,
     /// The source span of the library call into which the test case injects a failure, or after
     /// which it lets a signal arrive.
     pub failed_call: Option<Span>,

@@ -21,17 +21,18 @@ struct Position {
 /// but each later store of the same address to the class is recorded too.
 #[derive(Clone, Default)]
 pub(crate) struct StoredBounds {
-    positions: FxHashMap<(u64, Address), Position>,
+    /// `None` if the pointer has had several.
+    positions: FxHashMap<(u64, Address), Option<Position>>,
     /// The starts of the objects of which the program has converted an address to an integer.
     exposed: FxHashSet<Address>,
 }
 
 impl StoredBounds {
     fn record(&mut self, class: u64, pointer: Address, position: Position) {
-        let known = self.positions.entry((class, pointer)).or_insert(position);
+        let known = self.positions.entry((class, pointer)).or_insert(Some(position));
         // One address may be the end of a member and the start of the next. A load cannot tell which it has got.
-        if *known != position {
-            *known = Position::default();
+        if *known != Some(position) {
+            *known = None;
         }
     }
 }
@@ -42,10 +43,13 @@ fn start_of_object(call: &Call<'_>, pointer: Address) -> Option<Address> {
 }
 
 /// The position that is recorded for a `pointer` of `class`.
-fn position(call: &Call<'_>, class: u64, pointer: Address) -> Position {
+fn position(call: &mut Call<'_>, class: u64, pointer: Address) -> Position {
     let StoredBounds { positions, exposed } = &call.libc.stored_bounds;
     let is_exposed = || start_of_object(call, pointer).is_some_and(|it| exposed.contains(&it));
-    positions.get(&(class, pointer)).copied().filter(|_| !is_exposed()).unwrap_or_default()
+    let Some(&recorded) = positions.get(&(class, pointer)) else { return Position::default() };
+    let position = recorded.filter(|it| it.size == 0 || !is_exposed());
+    call.libc.observations.has_lost_bounds |= position.is_none();
+    position.unwrap_or_default()
 }
 
 pub(crate) const FUNCTIONS: &[Definition] = &[

@@ -49,6 +49,8 @@ pub struct Observations {
     pub possible_arrivals: BTreeMap<ArrivalSite, Arrival>,
     /// The source span of the call that has been made to fail, or after which a signal has arrived.
     pub failed_call: Option<Span>,
+    /// Whether the run has used a stored pointer without the bounds of its member array, and so may have left that unnoticed.
+    pub has_lost_bounds: bool,
     /// See [`test_case::TestCase::acts`].
     pub acts: Option<Vec<Act>>,
     /// The greatest number of sockets among which a peer could choose.

@@ -92,17 +92,6 @@ impl Memory {
         self.sets.classes(targets).for_each(|class| self.classes[class.index()].is_foreign = true);
     }
 
-    /// Notes that the program converts a pointer with these `targets` to an integer.
-    pub(crate) fn note_converted(&mut self, targets: TargetSet) {
-        for class in self.sets.classes(targets) {
-            self.classes[class.index()].is_converted = true;
-        }
-    }
-
-    pub(crate) fn is_converted(&self, targets: TargetSet) -> bool {
-        self.sets.classes(targets).any(|class| self.classes[class.index()].is_converted)
-    }
-
     /// Notes that a pointer is used which can only be a plain number.
     pub(crate) fn note_numeric_pointer(&mut self) {
         self.escapes.has_numeric_pointers = true;

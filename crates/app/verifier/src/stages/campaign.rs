@@ -393,12 +393,15 @@ fn path_of(run: &Run<'_>, cx: &Cx, finding: &Finding, check: &Check) -> Option<C
     finding.choices.path(cx, program, &check.locations(program).collect())
 }
 
-/// Whether the run of `finding` meets the assumptions of proofs: no undefined behaviour has
+/// Whether the run of `finding` meets the assumptions of proofs: no undefined behaviour can have
 /// happened earlier, the input is not too long, and no call has other arguments than the program gives it.
 fn is_within_proofs(run: &Run<'_>, finding: &Finding) -> bool {
     let bound = run.verifier.testing.as_ref().and_then(|testing| testing.max_proved_input);
     let mut inputs = finding.case.earlier_inputs.iter().chain([&finding.case.input]);
+    let mut behaviours = run.decisions.checked.module.behaviours.values();
     finding.earlier_failure.is_none()
+        && !finding.has_lost_bounds
+        && !behaviours.any(|it| it.contains(cfa::Behaviour::DividesBlock))
         && !finding.case.is_varied()
         && bound.is_none_or(|bound| inputs.all(|it| it.len() <= bound))
 }

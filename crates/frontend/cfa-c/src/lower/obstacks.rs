@@ -2,29 +2,58 @@
 //! The macros of GNU's `<obstack.h>`.
 //!
 //! They are lowered as they are. If the program [only allocates](c_libc::Obstacks) with them, it gets a new object in place
-//! of each position in a chunk, and `obstack_free` gets a position back. Both stay open, since an object would outlive
-//! a chunk that the program releases in another way.
+//! of each position in a chunk, and `obstack_free` gets a position back. Both stay open, since the objects do not show
+//! the effects of a negative length, of a copy of the obstack, or of an allocator that uses its chunks.
 
-use c_libc::{OBSTACK_OBJECT, OBSTACK_RELEASE, ObstackAllocation, is_obstack};
-use cfa::{BinOp, Check, Fault, Operands};
+use c_libc::{OBSTACK_OBJECT, OBSTACK_RELEASE, is_obstack, is_obstack_chunk};
+use cfa::{BinOp, Fault, HavocOrigin, Operands};
 
-use crate::ast::{Expr, ExprRef, Range, StmtRef};
+use crate::ast::{Binary, Expr, ExprRef, Range, StmtRef, Unary};
 use crate::types::Type;
 
 use super::{Lower, Val};
 
+const PADDING: &str = "the padding in an obstack";
+
 impl Lower<'_> {
-    /// Whether `at` is a member of `struct obstack` that is cast to `void *`. The macro `obstack_free` tests in this way
-    /// whether a pointer lies in the current chunk. That compares addresses, and is meant for pointers into other chunks too.
+    /// Whether `at` is the start or the end of a chunk, cast to `void *`. `obstack_free` tests in this way whether a
+    /// pointer lies in a chunk. That compares addresses, and is meant for pointers into other chunks too.
     pub(super) fn is_bound_of_chunk(&self, at: ExprRef) -> bool {
+        let Expr::Cast(_, bound) = *self.ast().expr(at) else { return false };
         let unit = self.unit();
-        if let Expr::Cast(_, member) = *self.ast().expr(at)
-            && let Expr::Member { object, arrow: true, .. } = *self.ast().expr(member)
-        {
-            return is_obstack(unit, &unit.type_of(object))
-                && matches!(unit.type_of(at), Type::Pointer(to) if *to == Type::Void);
+        let holder = match *self.ast().expr(bound) {
+            Expr::Member { object, arrow: true, .. } => unit.type_of(object),
+            _ => unit.type_of(bound),
+        };
+        (is_obstack(unit, &holder) || is_obstack_chunk(unit, &holder))
+            && matches!(unit.type_of(at), Type::Pointer(to) if *to == Type::Void)
+    }
+
+    /// Lowers `base + ((pointer - base + mask) & ~mask)` for the mask of an obstack; `None` for other expressions. A proof
+    /// adds any padding up to the mask. The bits of the address would be unmodelled, and the result might have no object.
+    pub(super) fn aligned_in_obstack(&mut self, at: ExprRef) -> Option<Val> {
+        let (ast, unit) = (self.ast(), self.unit());
+        let operands = |at, op| match *ast.expr(at) {
+            Expr::Binary(own, left, right) if own == op => Some((left, right)),
+            _ => None,
+        };
+        let (sum, complement) = operands(operands(at, Binary::Add)?.1, Binary::BitAnd)?;
+        let (distance, mask) = operands(sum, Binary::Add)?;
+        let (pointer, _) = operands(distance, Binary::Sub)?;
+        let is_mask = |at| {
+            matches!(*ast.expr(at), Expr::Member { object, field: "alignment_mask", .. }
+                if is_obstack(unit, &unit.type_of(object)))
+        };
+        let is_aligned = is_mask(mask)
+            && matches!(*ast.expr(complement), Expr::Unary(Unary::BitNot, it) if is_mask(it));
+        if !is_aligned || self.execution.is_some() || self.checks.has(Fault::MisalignedAccess) {
+            return None;
         }
-        false
+        let (range, word) = (self.expr_range(at), Type::Int(self.machine.size_type()));
+        let (pointer, mask) = (self.value(pointer), self.value(mask));
+        let any = self.havoc(HavocOrigin::Unmodelled { what: PADDING.into() }, &word, range);
+        let padding = self.arithmetic(Binary::BitAnd, any, mask, range);
+        Some(self.arithmetic(Binary::Add, pointer, padding, range))
     }
 
     /// Whether the objects of obstacks are told apart. The checks of leaks and of initialisation need the chunks themselves.
@@ -35,17 +64,6 @@ impl Lower<'_> {
             && self.checks.has(Fault::UncheckedCall)
             && !self.checks.has(Fault::UninitializedRead)
             && !self.checks.has_leaks()
-    }
-
-    /// Whether `check` at `range` concerns the bits of the address that an allocation aligns. No execution would show
-    /// whether it can fail, and the allocation stays open anyway.
-    pub(super) fn aligns_obstack(&self, check: Check, range: Range) -> bool {
-        let is_within = |(&(file, _), it): (&(usize, ExprRef), &ObstackAllocation)| {
-            file == self.file && (it.end.0..it.end.1).contains(&range.0)
-        };
-        matches!(check, Check::SameObject(_) | Check::Guard { fault: Fault::SignedOverflow, .. })
-            && self.libc.obstacks.allocations.iter().any(is_within)
-            && self.separates_objects()
     }
 
     /// The result of the statement expression `at`, which has yielded `value`.

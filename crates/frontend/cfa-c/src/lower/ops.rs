@@ -13,6 +13,9 @@ use super::{Lower, Val};
 impl<'a> Lower<'a> {
     /// A chain of left-nested binary operators, without recursion into the left operands.
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
+        if let Some(position) = self.aligned_in_obstack(at) {
+            return position;
+        }
         let mut spine = Vec::new();
         let mut next = at;
         while let Expr::Binary(op, left, right) = self.ast().expr(next) {
@@ -20,17 +23,18 @@ impl<'a> Lower<'a> {
                 self.mark_end_pointer(*left);
                 self.mark_end_pointer(*right);
             }
-            spine.push((*op, *right, self.expr_range(next)));
+            spine.push((*op, [*left, *right], self.expr_range(next)));
             next = *left;
         }
         let begin = self.begin();
         let mut value = self.value(next);
         let length = self.array_length(next).filter(|_| matches!(spine[..], [(Binary::Add, ..)]));
-        for (op, right, range) in spine.into_iter().rev() {
+        for (op, operands @ [_, right], range) in spine.into_iter().rev() {
             value = if matches!(op, Binary::And | Binary::Or) {
                 self.logical(op == Binary::And, value, right, range)
             } else {
-                let is_range_test = op.is_comparison() && self.is_bound_of_chunk(right);
+                let is_range_test =
+                    op.is_comparison() && operands.iter().any(|&it| self.is_bound_of_chunk(it));
                 let mut pending = [value];
                 let mut right = self.sequence(begin, &mut pending, right, range);
                 let [mut left] = pending;

@@ -35,7 +35,8 @@ impl Context {
         let process = &self.executor.complete;
         let failures = process.machine().failures().to_vec();
         let (failed_call, choices) = (process.observations().failed_call, transcript(process));
-        let end = process.machine().span();
+        let (end, has_lost_bounds) =
+            (process.machine().span(), process.observations().has_lost_bounds);
         for (position, failure) in failures.iter().enumerate() {
             // A test expects only its own inputs.
             let is_given = matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start);
@@ -72,6 +73,7 @@ impl Context {
                     choices: choices.clone(),
                     failure: failure.clone(),
                     earlier_failure: failures[..position].first().cloned(),
+                    has_lost_bounds,
                     failed_call,
                     sample: if let Origin::Sample(position) = origin {
                         Some(position)

@@ -90,6 +90,7 @@ impl Warnings {
             choices: transcript(&context.executor.complete),
             failure,
             earlier_failure: None,
+            has_lost_bounds: context.executor.complete.observations().has_lost_bounds,
             failed_call: None,
             unset_variables: Vec::new(),
             uninitialised_use: None,

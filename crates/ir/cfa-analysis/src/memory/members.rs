@@ -25,6 +25,8 @@ pub(super) struct Members {
     pub(super) on_stack: bool,
     pub(super) freed: bool,
     pub(super) has_literal: bool,
+    /// Whether two objects of the class may be adjacent, as those of an obstack are.
+    pub(super) are_adjacent: bool,
 }
 
 /// Summarises the objects of each points-to class, such as their sizes and whether there are
@@ -59,6 +61,8 @@ pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<
             class.sizes.insert(input.module.exprs.as_const(*size));
             // The C library frees objects of its own, such as streams.
             class.freed |= edge.span.file as usize >= input.module.library;
+            class.are_adjacent |=
+                input.module.is_model_with(input.module.func_of(*at), cfa::Behaviour::DividesBlock);
             class.on_heap |=
                 matches!(kind, AllocKind::Heap | AllocKind::Library | AllocKind::ReadOnly);
             class.on_stack |= matches!(kind, AllocKind::Stack | AllocKind::VariableLength);

@@ -542,7 +542,8 @@ impl DependenceFinder<'_, '_, '_> {
             return self.observe_either(id, left, right, FRAME);
         }
         // `(uintptr_t)&a + 8` is `(uintptr_t)&b` in some placement.
-        if self.has_left_object(left) || self.has_left_object(right) {
+        let are_adjacent = a == b && self.members.get(&a).is_some_and(|class| class.are_adjacent);
+        if are_adjacent || self.has_left_object(left) || self.has_left_object(right) {
             return self.observe_relation(id, left, right, Observation::Bits(1));
         }
         if [a, b]

@@ -102,7 +102,7 @@ impl Lower<'_> {
             Check::InBounds(_) => self.is_on(Fault::PointerLeavesObject, range),
             _ => true,
         };
-        if is_on && self.is_evaluated() && !self.aligns_obstack(check, range) {
+        if is_on && self.is_evaluated() {
             self.emit(check.into(), range);
         }
     }
