@@ -121,6 +121,7 @@ fn results_for_the_table_generator() {
     valid(&xml);
     let varies = r#"( date| starttime| hostname|<os name| cores| frequency| model| size)="[^"]*""#;
     let xml = regex::Regex::new(varies).unwrap().replace_all(&xml, "$1");
+    let xml = xml.replace(concat!("cpa-bench ", env!("CARGO_PKG_VERSION")), "cpa-bench VERSION");
     let is_measured = |line: &&str| {
         !["cputime", "walltime", "memory"]
             .iter()
@@ -129,7 +130,7 @@ fn results_for_the_table_generator() {
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <!DOCTYPE result PUBLIC "+//IDN sosy-lab.org//DTD BenchExec result 3.12//EN" "https://www.sosy-lab.org/benchexec/result-3.12.dtd">
-        <result benchmarkname="bench" date starttime tool="fake" version="1.0" toolmodule="" options="--stats" timelimit="7s" memlimit="1000000000B" name="all.u" generator="cpa-bench 0.1.0">
+        <result benchmarkname="bench" date starttime tool="fake" version="1.0" toolmodule="" options="--stats" timelimit="7s" memlimit="1000000000B" name="all.u" generator="cpa-bench VERSION">
         <columns>
         <column title="status"/>
         <column title="cputime"/>

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --steplimit 5G
-// output: blocked [out-of-bounds-write] `slots
+// output: unknown [out-of-bounds-write] `slots
 // The input 4711 writes slots[8].
 #include <obstack.h>
 #include <stdio.h>

@@ -671,7 +671,7 @@ mod tests {
         let known = definitions();
         let heads = CHUNKS.iter().flat_map(|text| text.lines());
         let count = heads
-            .filter(|line| line.ends_with('{') && !line.starts_with(' ') || line.ends_with("; }"))
+            .filter(|line| !line.starts_with(' ') && (line.ends_with('{') || line.ends_with("; }")))
             .count();
         assert_eq!(known.values().map(Vec::len).sum::<usize>(), count);
         assert!(known.contains_key("__qsort_1") && known.contains_key("__qsort_8"));
