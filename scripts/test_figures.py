@@ -186,6 +186,16 @@ class Drawing(unittest.TestCase):
         self.assertEqual(list(manifest), [str(lines) for lines in range(2000, 2010)])
 
 
+class Ablation(unittest.TestCase):
+    def test_a_table_has_the_credits_and_the_losses_of_a_part(self):
+        script = runpy.run_path(str(REPOSITORY / "scripts/ablation"))
+        part = script["Part"]("stage", "octagons")
+        program = script["Program"](script["TASKS"], "loop", REPOSITORY, [], "1G")
+        result = script["Result"]({"TRUE"}, {part: 3})
+        text = script["render_parts"]([program], [result], {part: {0: 1}}, [part])
+        self.assertEqual(text.splitlines()[-1], "| octagons | 1 | 3 | 1 | 0 | 0 | `loop` |")
+
+
 class CommittedFiles(unittest.TestCase):
     def test_the_pages_are_up_to_date(self):
         for file, text in runpy.run_path(str(REPOSITORY / "scripts/figures"))["pages"]().items():
