@@ -405,6 +405,11 @@ impl Op {
         }
     }
 
+    /// Whether the operation chooses from which member array a pointer is derived.
+    pub fn chooses_derivation(&self) -> bool {
+        matches!(self, Self::Havoc { origin: HavocOrigin::Derivation, .. })
+    }
+
     /// The address at which the operation loads or stores, or for which it checks an access.
     pub fn accessed_address(&self) -> Option<ExprId> {
         match (self, self.as_object()) {

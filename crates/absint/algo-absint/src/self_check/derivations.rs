@@ -3,7 +3,7 @@
 //!
 //! See [`cfa::MemberPointers`].
 
-use cfa::{Check, Fault, HavocOrigin, ObjectOp, Op};
+use cfa::{Check, Fault, ObjectOp, Op};
 
 /// Watches the operations that one run completes.
 #[derive(Default)]
@@ -15,7 +15,7 @@ pub(super) struct Derivations {
 impl Derivations {
     /// Whether the run may have passed the guard `op` only by such a choice. A guard that holds for all choices is not open.
     pub(super) fn may_hide_fault(&mut self, op: &Op, is_open: impl FnOnce() -> bool) -> bool {
-        self.has_chosen |= matches!(op, Op::Havoc { origin: HavocOrigin::Derivation, .. });
+        self.has_chosen |= op.chooses_derivation();
         let is_guard = matches!(
             op.as_object(),
             Some(ObjectOp::Check(Check::Guard { fault: Fault::OutOfBoundsWrite, .. }))

@@ -161,9 +161,7 @@ fn share_to_concretise(cx: &Cx) -> Cx {
 fn chooses_derivation(program: &Program, run: &Counterexample) -> bool {
     let later = run.rest.iter().flat_map(|rest| &rest.inputs).map(|&(edge, _)| edge);
     let mut edges = run.steps.iter().map(|step| step.edge()).chain(later);
-    edges.any(|edge| {
-        matches!(program.edge(edge).op, cfa::Op::Havoc { origin: cfa::HavocOrigin::Derivation, .. })
-    })
+    edges.any(|edge| program.edge(edge).op.chooses_derivation())
 }
 
 #[cfg(test)]
