@@ -69,6 +69,9 @@ impl Call<'_> {
             if let Some(position) = definition.failing_stream {
                 self.set_indicator(self.argument(position), ERROR_INDICATOR)?;
             }
+            if definition.names == "fork" {
+                crate::kernel::processes::fail_to_fork(self)?;
+            }
             return Err(errno.into());
         }
         let may_be_short = definition.transfer.is_some_and(|it| self.may_be_short(it));

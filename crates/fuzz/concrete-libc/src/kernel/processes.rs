@@ -418,6 +418,13 @@ fn run_handlers(call: &mut Call<'_>, handlers: impl Iterator<Item = Address>) ->
     handlers.filter(|&it| it != 0).try_for_each(|handler| call.call_back(handler, &[]).map(drop))
 }
 
+/// Runs the handlers that a call of `fork` runs although it fails.
+pub(crate) fn fail_to_fork(call: &mut Call<'_>) -> Outcome<()> {
+    let handlers = call.libc.task.fork_handlers.clone();
+    run_handlers(call, handlers.iter().rev().map(|&[prepare, ..]| prepare))?;
+    run_handlers(call, handlers.iter().map(|&[_, parent, _]| parent))
+}
+
 fn fork(call: &mut Call<'_>) -> Outcome {
     let handlers = call.libc.task.fork_handlers.clone();
     // The child starts by repeating this call.
