@@ -12,7 +12,7 @@
 //! result of the earlier one, which is a reduced product in one direction (Brat, Navas, Shi and Venet,
 //! *IKOS*, 2014). An estimate names no objects, so the two may abstract memory differently.
 
-use cfa::{EdgeId, FuncId, VarId};
+use cfa::{EdgeId, FuncId, ObjectId, VarId};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -44,4 +44,8 @@ pub struct Estimates {
     pub globals: FxHashMap<VarId, Estimate>,
     /// The user's global variables that each function may have written when it is left.
     pub written: FxHashMap<FuncId, FxHashSet<VarId>>,
+    /// The declared objects that the C library does not change for an unsupported call, then or later.
+    pub objects_beyond_library: FxHashSet<ObjectId>,
+    /// The allocations whose objects it neither changes nor releases.
+    pub allocations_beyond_library: FxHashSet<EdgeId>,
 }

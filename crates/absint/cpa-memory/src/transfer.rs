@@ -5,7 +5,7 @@ use cfa::{
     AllocKind, Check, Choice, Construct, CopyShape, ExprId, ExprKind, Filling, HavocOrigin,
     ObjectOp, Op, Query, Scope, VarId,
 };
-use cfa_analysis::{Damage, Interference, slot_of};
+use cfa_analysis::{Interference, slot_of};
 use cpa_core::domain::Hypothesis;
 use cpa_core::domain::{Alarms, Detail, Env};
 use mem_invariants::{Heap, Kind, Release, Site};
@@ -367,7 +367,8 @@ impl Transfer<'_, '_> {
             heap.note_unanalysed_start();
         }
         let closes_streams = construct.may_close_streams() || !construct.is_call();
-        state.pass_call(heap, Damage::of(construct), closes_streams);
+        let damage = heap.tables.interference.of_construct(construct);
+        state.pass_call(heap, damage, closes_streams);
         if !construct.is_call() {
             let scope = Scope::Local(heap.module().func_of(heap.edge.index()));
             let vars = heap.module().vars.iter().enumerate().filter(|(_, var)| var.scope == scope);

@@ -31,12 +31,16 @@ pub(crate) fn background(heap: &Heap, calls: &[EdgeId], edge: EdgeId) -> Effect 
     if calls.iter().any(enters_thread) {
         damage = Damage::All;
     }
+    if damage == Damage::Call && !known.calls_later() {
+        // The library only writes to memory that it has kept.
+        return Effect { objects: damage, ..Effect::default() };
+    }
     let releases = damage > Damage::Call || damage == Damage::Call && known.may_free();
     Effect { variables: damage, objects: damage, releases }
 }
 
 /// The flags that code in the background may have set in `field`.
-pub(crate) fn background_flags(heap: &Heap, field: FieldId) -> Flags {
+pub(crate) fn background_flags(heap: &mut Heap, field: FieldId) -> Flags {
     let effect = heap.background;
     if effect == Effect::default() {
         return Flags::empty();
@@ -48,7 +52,8 @@ pub(crate) fn background_flags(heap: &Heap, field: FieldId) -> Flags {
         heap.is_changed_by(effect.objects, place.class)
     };
     // Even a pointer that stays may lose its object, or the end of its string.
-    let mut flags = Flags::UNTERMINATED;
+    let mut flags = Flags::empty();
+    flags.set(Flags::UNTERMINATED, is_written || may_lose_terminator(heap, field));
     flags.set(
         Flags::DANGLING,
         effect.releases && (place.bytes > 0 || heap.tables.effects.closes_streams),
@@ -58,6 +63,17 @@ pub(crate) fn background_flags(heap: &Heap, field: FieldId) -> Flags {
         flags |= uninitialised(heap);
     }
     flags
+}
+
+/// Whether code in the background may change a string to which `field` points.
+fn may_lose_terminator(heap: &mut Heap, field: FieldId) -> bool {
+    let Effect { variables, objects, .. } = heap.background;
+    // Only the library, which changes no variable, is known to spare objects.
+    if variables != Damage::None {
+        return true;
+    }
+    let targets = heap.hull(field).targets;
+    heap.sets.get(targets).iter().any(|target| heap.is_changed_by(objects, target.class))
 }
 
 fn changes_variable(heap: &Heap, effect: Effect, var: VarId) -> bool {
@@ -117,7 +133,9 @@ impl State {
             if self.is_changed_by(heap, effect.objects, index) {
                 self.forget_contents(index);
             }
+            let targets = heap.sets.get(self.object(index).targets);
             let may_end = effect.releases
+                && !targets.iter().all(|it| heap.is_spared_by(effect.objects, it.class))
                 && self.has_class(heap, index, |class| match class.kind {
                     Kind::Declared | Kind::Stack => false,
                     Kind::Stream => {

@@ -79,8 +79,7 @@ impl Transfer<'_> {
         let pointer = self.used_pointer(path, base);
         let traits = self.memory.sets.digest(pointer.targets).traits;
         let may_have = |wanted| pointer.is_wild() || traits.intersects(wanted);
-        let is_constant = is_write
-            && (pointer.flags.contains(Flags::READ_ONLY) || traits.contains(Traits::READ_ONLY));
+        let is_constant = is_write && self.may_be_read_only(&pointer);
         let is_outside = pointer.may_have_object()
             && !is_inside(&pointer, start.into(), i128::from(start) + bytes.high);
         if !pointer.has_object() {

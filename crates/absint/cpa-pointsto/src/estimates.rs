@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values that the analysis hands on to the passes of the memory domain.
 
-use cfa::{EdgeId, FuncId, VarId};
+use cfa::{EdgeId, FuncId, ObjectId, Op, VarId};
 use cpa_core::domain::{Estimate, Estimates, LeastExtent};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -100,7 +100,40 @@ impl PointsTo {
             }
         }
         estimates.written = self.written_globals(&globals);
+        self.add_storage_beyond_library(&mut estimates);
         estimates
+    }
+
+    /// Adds the program's own storage whose address the library cannot know, if only the C library is not analysed.
+    fn add_storage_beyond_library(&self, estimates: &mut Estimates) {
+        let module = &self.checked.module;
+        if self.syntax.externals.confined_calls.is_empty()
+            || self.memory.is_lost()
+            || module.has_threads()
+            || self.tables.interference.calls_later()
+        {
+            return;
+        }
+        let is_users = |object: &ObjectId| {
+            module.objects[object.index()].visible.is_some()
+                && !self.syntax.externals.library_objects.contains(object)
+        };
+        let objects = &mut estimates.objects_beyond_library;
+        objects.extend((0..module.objects.len()).map(ObjectId::new).filter(is_users));
+        self.memory.objects_known_outside().for_each(|object| _ = objects.remove(&object));
+        // The library may change its own storage without being given it. Its variables may lead to the strings of `argv`.
+        let externals = &self.syntax.externals;
+        let has_library_pointer = !externals.library_objects.is_empty()
+            || externals.library_variables.iter().any(|var| self.tables.is_pointer[var.index()]);
+        let is_programs = |edge: &EdgeId| match module.graph[*edge].op {
+            Op::Alloc { kind, .. } if kind.is_supplied() => {
+                self.tables.startup.contains(edge.index()) && !has_library_pointer
+            }
+            Op::Alloc { .. } => Some(module.func_of(edge.index())) != module.stream_allocator,
+            _ => false,
+        };
+        let private = self.memory.private_allocations();
+        estimates.allocations_beyond_library.extend(private.filter(is_programs));
     }
 
     /// Those of the `globals` that each function of the user may have written when it is left.

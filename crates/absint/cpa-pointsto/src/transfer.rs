@@ -290,6 +290,11 @@ impl Transfer<'_> {
         address.is_number() && self.exprs.as_const(bytes).is_some_and(fits)
     }
 
+    pub(crate) fn may_be_read_only(&self, pointer: &Value) -> bool {
+        pointer.flags.contains(Flags::READ_ONLY)
+            || self.memory.sets.digest(pointer.targets).traits.contains(Traits::READ_ONLY)
+    }
+
     /// The bounds of the answer to a `query` about the pointer `slot`.
     fn answer(&self, path: &Path, slot: Slot, query: Query) -> Interval {
         let pointer = path.state[slot].as_pointer(self.memory.word);
@@ -302,8 +307,9 @@ impl Transfer<'_> {
             {
                 Interval::constant(0)
             }
-            Query::Accessible { bytes, write: false }
+            Query::Accessible { bytes, write }
                 if pointer.has_object()
+                    && !(write && self.may_be_read_only(&pointer))
                     && !pointer.flags.intersects(Flags::WILD | Flags::DANGLING)
                     && pointer.before >= 0
                     && self.exprs.as_const(bytes).is_some_and(|it| it <= pointer.room.into()) =>

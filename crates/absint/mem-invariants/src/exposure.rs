@@ -136,12 +136,29 @@ impl Heap {
     pub fn is_changed_by(&self, damage: Damage, class: Class) -> bool {
         match self.class(class).origin {
             _ if self.class(class).is_fixed || damage == Damage::None => false,
+            _ if self.is_spared_by(damage, class) => false,
             Some(Origin::Declared(object)) => {
                 self.tables.interference.changes_object(damage, object)
             }
             Some(Origin::Allocated(_)) => true,
             None => class.is_anonymous() && !self.has_fields(),
         }
+    }
+
+    /// Whether the floor shows that code with the effects `damage` neither changes nor releases an object of `class`.
+    pub fn is_spared_by(&self, damage: Damage, class: Class) -> bool {
+        let data = self.class(class);
+        damage == Damage::Call
+            && match data.origin {
+                Some(Origin::Declared(object)) => {
+                    self.estimates.objects_beyond_library.contains(&object)
+                }
+                Some(Origin::Allocated(_)) => {
+                    let spared = &self.estimates.allocations_beyond_library;
+                    data.allocation.is_some_and(|edge| spared.contains(&edge))
+                }
+                None => false,
+            }
     }
 
     /// Notes the start of a thread or callback that is not analysed. All units then run again.

@@ -10,6 +10,7 @@
 
 use std::collections::BTreeMap;
 
+use cfa_analysis::Damage;
 use itertools::Itertools;
 use mem_values::{Class, FieldId, Hull, TargetSet};
 
@@ -42,9 +43,9 @@ impl Heap {
         }
     }
 
-    /// The classes on the heap that `set` points to, by the size of their objects. `None` stands for
-    /// all variable sizes.
-    fn classes_by_size(&self, set: TargetSet) -> BTreeMap<Option<i128>, Vec<Class>> {
+    /// The classes on the heap that `set` points to, by the size of their objects and by whether the
+    /// library spares them. `None` stands for all variable sizes.
+    fn classes_by_size(&self, set: TargetSet) -> BTreeMap<(Option<i128>, bool), Vec<Class>> {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for class in self.sets.get(set).iter().map(|it| self.sets.representative(it.class)).unique()
         {
@@ -53,7 +54,8 @@ impl Heap {
                 && data.site.is_some()
                 && !self.divisions.of.contains_key(&class)
             {
-                groups.entry(data.known_size().as_constant()).or_default().push(class);
+                let key = (data.known_size().as_constant(), self.is_spared_by(Damage::Call, class));
+                groups.entry(key).or_default().push(class);
             }
         }
         groups

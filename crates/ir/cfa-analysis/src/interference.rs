@@ -67,6 +67,8 @@ pub struct Interference {
     has_start: bool,
     /// Whether one of these constructs may let functions run, and does not only write memory later.
     calls_later: bool,
+    /// Whether a callback or a signal handler may change an object during an unsupported call.
+    writes_meanwhile: bool,
     may_free: bool,
     may_jump: bool,
 }
@@ -171,7 +173,14 @@ impl Interference {
             callable.contains(func) && is_long_jump(name)
         };
         let releases = by_callable.frees || by_callable.closes || by_callable.unsupported;
+        let calls_meanwhile = |&at: &usize| matches!(&edges[at].op, Op::Unsupported { construct } if construct.calls_meanwhile());
+        let installs_handler = |func| module.is_model_with(func, Behaviour::InstallsHandler);
+        let runs_meanwhile = reachable.iter().any(calls_meanwhile)
+            || (0..module.funcs.len()).map(FuncId::new).any(installs_handler);
+        let written = &by_callable.written_objects;
+        let writes_objects = releases || written.has_indirect || !written.named.is_empty();
         Self {
+            writes_meanwhile: runs_meanwhile && writes_objects,
             variables: module.vars.iter().enumerate().map(of_variable).collect(),
             objects: module.objects.iter().enumerate().map(of_object).collect(),
             later: calls.reachable(called_after(module, &starts)),
@@ -215,6 +224,18 @@ impl Interference {
     /// call if a construct [calls later](Construct::calls_later), and otherwise none.
     pub fn concurrent(&self) -> impl Iterator<Item = FuncId> {
         self.calls_later.then_some(&self.callable).into_iter().flatten().copied()
+    }
+
+    /// Whether a reachable construct [calls later](Construct::calls_later).
+    pub fn calls_later(&self) -> bool {
+        self.calls_later
+    }
+
+    /// What an unsupported `construct` may change at once. If a callback or a handler may write meanwhile, that is more
+    /// than the points-to analysis lets the C library change.
+    pub fn of_construct(&self, construct: &Construct) -> Damage {
+        let least = if self.writes_meanwhile { Damage::Foreign } else { Damage::None };
+        Damage::of(construct).max(least)
     }
 
     /// Whether a function is among the [concurrent](Self::concurrent) ones.

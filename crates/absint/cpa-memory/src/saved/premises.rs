@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the analysis of a unit takes from the rest of the program, other than through the unknowns.
 
-use cfa::{EdgeId, ObjectId, Scope, VarId};
+use cfa::{EdgeId, ObjectId, Op, Scope, VarId};
 use cfa_analysis::Damage;
 use cfa_analysis::outline::{Name, Outline};
 use cpa_core::domain::Premises;
+use itertools::Itertools;
 use mem_invariants::Heap;
 use mem_tables::Tables;
 
@@ -78,16 +79,19 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
     program.include((heap.layers.bits(), &heap.ir.options.faults));
     statuses.iter().for_each(|&var| program.include(outline.variable(var)));
 
+    let spared = heap.estimates.allocations_beyond_library.iter().sorted();
+    let spared = Name::of(Vec::from_iter(spared.map(|&edge| outline.edge(edge))));
     let mut functions =
         Vec::from_iter((0..module.funcs.len()).map(|func| Name::of(calls_user.contains(func))));
     for edge in (0..module.graph.edges.len()).map(EdgeId::new) {
         let premise = (
             heap.estimates.results.get(&edge),
+            matches!(module.graph[edge].op, Op::Unsupported { .. }).then_some(spared),
             redundant.contains(edge.index()),
             outputs.contains(&edge),
             module.members.accessed_by(&module.graph.edges[edge.index()]),
         );
-        if premise != (None, false, false, None) {
+        if premise != (None, None, false, false, None) {
             functions[module.func_of(edge.index()).index()].include((outline.edge(edge), premise));
         }
     }
@@ -107,7 +111,8 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
     let objects = (0..module.objects.len()).map(ObjectId::new).map(|object| {
         let contents = initial.get(&object).map(|it| it.description(|to| outline.object(to)));
         let writers = DAMAGES.map(|damage| interference.changes_object(damage, object));
-        Name::of((contents, &module.objects[object.index()].table, writers))
+        let is_beyond_library = heap.estimates.objects_beyond_library.contains(&object);
+        Name::of((contents, &module.objects[object.index()].table, writers, is_beyond_library))
     });
     Some(Premises { program, variables, objects: objects.collect(), functions })
 }

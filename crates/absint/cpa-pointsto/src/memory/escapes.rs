@@ -6,6 +6,7 @@
 //! anything, and all that is stored in it escapes too. So a wild access costs as much as any other,
 //! and says nothing about the objects that have not escaped.
 
+use cfa::ObjectId;
 use cfa_analysis::Damage;
 use cpa_core::domain::{Origin, Use};
 use fixedbitset::FixedBitSet;
@@ -60,12 +61,35 @@ impl Memory {
     }
 
     /// Whether all objects have escaped that a pointer may reach.
-    pub(super) fn is_lost(&self) -> bool {
+    pub(crate) fn is_lost(&self) -> bool {
         self.escapes.damage != Damage::None
     }
 
     pub(crate) fn has_foreign_pointers(&self) -> bool {
         self.escapes.has_foreign_pointers || self.escapes.damage > Damage::Pointer
+    }
+
+    /// Whether the address of an object of `class` may be known outside the program.
+    pub(super) fn may_be_known_outside(&self, class: Class) -> bool {
+        let is_shown = |shown: Value| {
+            [shown.targets, shown.sources]
+                .into_iter()
+                .any(|set| self.sets.classes(set).any(|it| it == class))
+        };
+        let data = &self.classes[class.index()];
+        data.has_escaped
+            || data.is_exposed
+            || self.escapes.is_all_exposed
+            || self.escapes.shown.is_some_and(is_shown)
+    }
+
+    /// The declared objects whose addresses [may be known outside](Self::may_be_known_outside).
+    pub(crate) fn objects_known_outside(&self) -> impl Iterator<Item = ObjectId> {
+        let known = self.all_classes().filter(|&class| self.may_be_known_outside(class));
+        known.filter_map(|class| match self.sets.class(class).source {
+            Source::Object(Origin::Declared(object)) => Some(object),
+            _ => None,
+        })
     }
 
     /// The classes that have escaped and have one of the `traits`.

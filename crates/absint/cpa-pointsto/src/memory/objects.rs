@@ -174,6 +174,14 @@ impl Memory {
         Value::pointer(self.sets.start_of(class), wanted.least)
     }
 
+    /// The edges that have allocated objects, of which none [may be known outside](Self::may_be_known_outside).
+    pub(crate) fn private_allocations(&self) -> impl Iterator<Item = EdgeId> {
+        let is_known = |&class: &Class| self.may_be_known_outside(class);
+        let known = self.sites.iter().filter(|(_, classes)| classes.iter().any(is_known));
+        let known = FxHashSet::from_iter(known.map(|(site, _)| site.edge));
+        self.sites.keys().map(|site| site.edge).filter(move |edge| !known.contains(edge))
+    }
+
     /// The pointer into the memory that the library yields at `site`. It may hold anything, like an escaped object.
     pub(crate) fn unmodelled_memory(&mut self, site: Site) -> Value {
         if !self.sites.contains_key(&site) {
