@@ -1,36 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! An operation that is not understood leaves its own line open, and those that use its values.
 
-use std::collections::BTreeSet;
-
-use serde_json::Value;
-
 use crate::folder::Folder;
-
-/// A list whose proof needs to know what all stores of the program do. It takes one line.
-const LIST: &str = "struct item { struct item *next; int kind; } *items; unsigned counts[4]; \
-    void *malloc(unsigned long); int getchar(void); \
-    void count(void) { \
-      struct item *new; \
-      for (int c; (c = getchar()) > 0 && (new = malloc(sizeof *new)); items = new) new->kind = c & 3, new->next = items; \
-      for (struct item *it = items; it; it = it->next) counts[it->kind]++; \
-    }\n";
-
-pub(crate) fn output(program: &str, arguments: &[&str]) -> String {
-    let arguments = [&["--64", "--preset", "absint"], arguments].concat();
-    String::from_utf8(Folder::with_program(program).run(&[], &arguments).stdout).unwrap()
-}
-
-/// Asserts that exactly the lines of `program` that are marked `OPEN` are not decided, beside the list.
-pub(crate) fn assert_open_lines(program: &str) {
-    let program = format!("{LIST}{program}");
-    let result: Value = serde_json::from_str(&output(&program, &["--json"])).unwrap();
-    let causes = result["causes"].as_array().unwrap().iter();
-    let open = causes.flat_map(|cause| cause["lines"].as_array().unwrap());
-    let open = BTreeSet::from_iter(open.map(|it| it["line"].as_u64().unwrap()));
-    let marked = (1..).zip(program.lines()).filter(|(_, line)| line.ends_with("// OPEN"));
-    assert_eq!(open, marked.map(|it| it.0).collect(), "{:#}", result["causes"]);
-}
+use crate::open_lines::{LIST, assert_open_lines, output};
 
 #[test]
 fn a_reserved_name_of_a_library_is_an_ordinary_one() {
@@ -607,4 +579,115 @@ fn the_explanation_names_the_first_wild_store() {
     let text = output(&format!("{LIST}{main}"), &["--explain-unknown"]);
     let (_, spills) = text.split_once("were first lost at:\n").expect(&text);
     assert!(spills.trim_start().starts_with("p.c:4:3: a store through a pointer"), "{text}");
+}
+
+#[test]
+fn a_mapping_that_is_shared_with_a_child_may_change_at_any_time() {
+    assert_open_lines(
+        "#include <sys/mman.h>
+#include <unistd.h>
+int main(void) {
+  unsigned char *own = mmap(0, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  unsigned char *shared = mmap(0, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (own == MAP_FAILED || shared == MAP_FAILED || fork() == 0) return 0;
+  count();
+  counts[*own] = 0;
+  int first = *shared; // OPEN
+  return counts[first - *shared]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_handler_of_fork_runs_only_there() {
+    assert_open_lines(
+        "#include <pthread.h>
+#include <unistd.h>
+static int generation, slots[4];
+static void renew(void) { generation = 9; }
+int main(void) {
+  pthread_atfork(0, 0, renew);
+  count();
+  if (fork() != 0) return 0;
+  return slots[generation]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn inflate_writes_to_the_gzip_header() {
+    assert_open_lines(
+        "#include <zlib.h>
+int main(void) {
+  z_stream stream = {0};
+  static gz_header header;
+  if (inflateInit2(&stream, 31) != Z_OK) return 1;
+  inflateGetHeader(&stream, &header);
+  header.done = 0;
+  count();
+  counts[header.done] = 0;
+  stream.next_out = (void *)counts;
+  inflate(&stream, Z_NO_FLUSH);
+  return counts[header.done]; // OPEN
+}",
+    );
+}
+
+/// A program whose proof relates a length to a block across this `call`, which may use `lent`.
+fn with_relation_across(call: &str) -> String {
+    format!(
+        "#include <stdio.h>
+#include <sys/ioctl.h>
+struct text {{ unsigned length; char *bytes; }} kept;
+unsigned char lent[8];
+int main(void) {{
+  struct text *text = &kept;
+  text->length = 1 + (getchar() & 63);
+  if (!(text->bytes = malloc(text->length))) return 1;
+  lent[0] = 0;
+  {call}
+  text->bytes[text->length - 1] = 0;
+  return counts[lent[0]]; // OPEN
+}}"
+    )
+}
+
+#[test]
+fn an_unsupported_call_keeps_the_relations_of_memory_that_it_cannot_reach() {
+    assert_open_lines(&with_relation_across("ioctl(0, 0x1234, lent); // OPEN"));
+    assert_open_lines(&with_relation_across("fmemopen(lent, 8, \"w\"); // OPEN"));
+}
+
+#[test]
+fn an_unsupported_call_loses_the_relations_of_memory_that_it_reaches() {
+    let program = with_relation_across("ioctl(0, 0x1234, text, lent); // OPEN");
+    assert_open_lines(&program.replace("- 1] = 0;", "- 1] = 0; // OPEN"));
+}
+
+#[test]
+fn a_function_of_the_library_as_a_callback_changes_only_its_arguments() {
+    assert_open_lines(
+        "void tdestroy(void *, void (*)(void *)), free(void *);
+int main(void) {
+  tdestroy(0, free); // OPEN
+  count();
+}",
+    );
+}
+
+#[test]
+fn glob_calls_its_function_for_errors_only_meanwhile() {
+    assert_open_lines(
+        "#include <glob.h>
+static int errors;
+static int note(const char *path, int error) { return errors = 9; }
+int main(void) {
+  glob_t found;
+  if (glob(\"*\", 0, note, &found)) return 1;
+  counts[errors] = 0; // OPEN
+  errors = 0;
+  count();
+  return counts[errors];
+}",
+    );
 }

@@ -15,6 +15,7 @@ mod language_server;
 mod last_screen;
 mod layouts;
 mod obstacks;
+mod open_lines;
 mod origin;
 mod output;
 mod patches;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The objects of GNU's obstacks.
 
-use crate::containment::{assert_open_lines, output};
 use crate::folder::Folder;
+use crate::open_lines::{assert_open_lines, output};
 
 /// A program whose function `main` has an obstack `pool`, and then this `code` from line 8 on.
 fn with_obstack(code: &str) -> String {
@@ -122,4 +122,24 @@ late[0] = 1;"
         let text = output(&program, &["--verbose"]);
         assert!(text.contains("p.c:11:1: unknown [use-after-free]"), "{text}");
     }
+}
+
+#[test]
+fn a_failed_allocation_calls_the_handler_of_the_program() {
+    assert_open_lines(
+        "#include <obstack.h>
+#include <stdlib.h>
+#define obstack_chunk_alloc malloc
+#define obstack_chunk_free free
+static void give_up(void) {
+  counts[getchar()] = 0; // OPEN
+  exit(1);
+}
+int main(void) {
+  struct obstack pool;
+  obstack_alloc_failed_handler = give_up;
+  obstack_init(&pool);
+  count();
+}",
+    );
 }

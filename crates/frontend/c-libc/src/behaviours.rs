@@ -60,6 +60,7 @@ fn behaviour_of_model(name: &str) -> Option<Behaviour> {
     match name {
         crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
         crate::OBSTACK_OBJECT => Some(Behaviour::DividesBlock),
+        "__mapping_shared_with_child" => Some(Behaviour::SharesMemory),
         "syscall" => Some(Behaviour::MakesAnySystemCall),
         "__at_exit" => Some(Behaviour::CallsExitHandlers),
         "__qsort_exchange" | "__qsort_exchange_bytes" => Some(Behaviour::ExchangesElements),
@@ -84,4 +85,12 @@ fn updates_hidden_state(name: &str) -> bool {
 pub fn unmodelled_call(name: Arc<str>) -> Construct {
     let behaviours = behaviours_of(&name);
     Construct::UnmodelledCall(name, behaviours)
+}
+
+/// The construct for a call that is unsupported for this `reason`, and after which the library may at any time write
+/// to the memory that the arguments reach.
+pub(crate) fn call_that_writes_later(name: &str, reason: &str) -> Construct {
+    let behaviours = behaviours_of(name).with(Behaviour::WritesLater);
+    let call = Construct::UnmodelledCall(name.into(), behaviours);
+    Construct::Explained(call.into(), reason.into()).interfering()
 }

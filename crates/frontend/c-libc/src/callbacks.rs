@@ -13,7 +13,7 @@ use crate::caller::clobber_errno;
 use crate::entries::has_pointers;
 use crate::mappings::note_changed_pages;
 use crate::undefined::{load_pointers, pointer_offsets};
-use crate::{Caller, behaviours_of};
+use crate::{Caller, behaviours_of, unmodelled_call};
 
 /// The address-taken functions that `pointer` may point to, each with the run-time condition that
 /// it does. If `count` is given, only functions with that many parameters are considered.
@@ -35,7 +35,7 @@ fn candidates(
     found
 }
 
-/// Calls a function of the program through a pointer, and discards the result.
+/// Calls a function through a pointer, and discards the result. The call of a library function is unsupported.
 pub(crate) fn call_through(out: &mut impl Caller, pointer: ExprId, values: &[Val]) {
     let after = out.fresh();
     for (func, is_called) in candidates(out, pointer, Some(values.len())) {
@@ -43,6 +43,17 @@ pub(crate) fn call_through(out: &mut impl Caller, pointer: ExprId, values: &[Val
         out.call_function(func, values.to_vec());
         out.flow_to(after);
         out.resume(other);
+    }
+    for func in out.taken_library_functions() {
+        let address = out.function_address(func);
+        let is_called = out.exprs().cmp(CmpOp::Eq, pointer, address);
+        if out.exprs().as_const(is_called) != Some(0) {
+            let (other, call) =
+                (out.enter_if(is_called), unmodelled_call(out.name_of(func).into()));
+            refuse_call(out, call, values);
+            out.flow_to(after);
+            out.resume(other);
+        }
     }
     out.refuse("callback that is no function of the program with these parameters");
     out.flow_to(after);

@@ -154,6 +154,8 @@ pub trait Caller: Emitter + Sized {
 
     /// The functions of the program whose addresses are taken.
     fn taken_functions(&self) -> Vec<FuncId>;
+    /// The functions of the C library whose addresses the program takes.
+    fn taken_library_functions(&mut self) -> Vec<FuncId>;
     /// The external function of this name, if the program defines it.
     fn defined_function(&self, name: &str) -> Option<FuncId>;
     /// The name of a function.

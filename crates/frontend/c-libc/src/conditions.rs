@@ -44,7 +44,6 @@ pub fn model_covers(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
     match (name, args) {
         ("ioctl", &[_, request, _]) => matches!(ast.expr(request), Expr::Number(GET_WINDOW_SIZE)),
         ("ioctl", _) => false,
-        ("glob", &[_, _, on_error, _]) => is_null(ast, on_error),
         ("wait3" | "wait4", &[.., usage]) => is_null(ast, usage),
         _ => true,
     }

@@ -120,7 +120,7 @@ pub use hooks::{refuse_hooks, run_hooks};
 pub use intrinsics::intrinsic;
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
-pub use mappings::note_mapped_code;
+pub use mappings::{is_anonymous_mapping, note_mapped_code};
 pub use math::needs_prototype;
 pub use model_calls::{ProgramFacts, call_model};
 pub use obstacks::{

@@ -8,12 +8,15 @@ use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef};
-use cfa::{BinOp, Construct, Query};
+use cfa::{BinOp, Construct, ExprId, Query};
 
 use crate::aliases::target_of;
+use crate::behaviours::call_that_writes_later;
+use crate::callbacks::refuse_call;
 use crate::preconditions::word_argument;
 use crate::{Call, Caller};
 
+const PAGE: i128 = 4096;
 const PROT_READ: u32 = 1;
 const PROT_WRITE: u32 = 2;
 const PROT_EXEC: u32 = 4;
@@ -21,8 +24,8 @@ const SHM_EXEC: u32 = 0o100_000;
 const MAP_SHARED: u32 = 1;
 const MAP_FIXED: u32 = 0x10;
 const MAP_ANONYMOUS: u32 = 0x20;
-/// `MAP_GROWSDOWN`, `MAP_HUGETLB` and `MAP_FIXED_NOREPLACE`.
-const SPECIAL_PAGES: u32 = 0x14_0100;
+/// `MAP_FIXED`, `MAP_GROWSDOWN`, `MAP_HUGETLB` and `MAP_FIXED_NOREPLACE`.
+const SPECIAL_PAGES: u32 = MAP_FIXED | 0x14_0100;
 
 /// Whether the arguments of `mmap` evidently ask for accessible, ordinary pages through which no file
 /// is written.
@@ -51,7 +54,14 @@ fn literal_flags(ast: &Ast<'_>, at: ExprRef) -> Option<u32> {
     }
 }
 
-/// Makes a call of `mmap` unsupported if it has `MAP_FIXED`, with which it may replace any memory.
+/// Whether a call is one of `mmap` that evidently maps no file.
+pub fn is_anonymous_mapping(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
+    let flags = args.get(3).and_then(|&flags| literal_flags(ast, flags));
+    Fact::CreatesMapping.holds_for(name) && flags.is_some_and(|it| it & MAP_ANONYMOUS != 0)
+}
+
+/// Makes a call of `mmap` unsupported if it has `MAP_FIXED`. Within one writable object, it changes that object, also
+/// later through a file or another process. Elsewhere it may replace any memory.
 pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     if !Fact::CreatesMapping.holds_for(call.name) {
         return;
@@ -59,13 +69,37 @@ pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, value
     let fixed = out.size(MAP_FIXED.into());
     let flags = word_argument(out, values, 3).unwrap_or(fixed);
     let is_fixed = out.exprs().binary(BinOp::BitAnd, flags, fixed);
-    if out.exprs().as_truth(is_fixed) != Some(false) {
-        let construct = Construct::from("a mapping at a fixed address").interfering();
-        out.when(is_fixed, |out| {
-            note_changed_pages(out, values);
-            out.refuse(construct);
-        });
+    if out.exprs().as_truth(is_fixed) == Some(false) {
+        return;
     }
+    let what = "a mapping at a fixed address";
+    out.when(is_fixed, |out| {
+        let is_outside = may_leave_object(out, values).unwrap_or(fixed);
+        let (inside, after) = (out.enter_if(is_outside), out.fresh());
+        note_changed_pages(out, values);
+        out.refuse(Construct::from(what).interfering());
+        out.flow_to(after);
+        out.resume(inside);
+        refuse_call(out, call_that_writes_later(call.name, what), &values[..1]);
+        out.flow_to(after);
+    });
+}
+
+/// The condition that the pages of a call of `mmap` are not known to lie within one writable object.
+fn may_leave_object(out: &mut impl Caller, values: &[Val]) -> Option<ExprId> {
+    let (start, length) = (word_argument(out, values, 0)?, word_argument(out, values, 1)?);
+    if !out.checks_reads() {
+        return None;
+    }
+    let mask = out.size(PAGE - 1);
+    let (one, exprs) = (out.size(1), out.exprs());
+    let last = exprs.binary(BinOp::Sub, length, one);
+    let last = exprs.binary(BinOp::BitOr, last, mask);
+    let bytes = exprs.binary(BinOp::Add, last, one);
+    let is_inside = out.query(Query::Accessible { bytes, write: true }, start);
+    let is_unknown = out.query(Query::IsUnknown, start);
+    let is_outside = out.exprs().not(is_inside);
+    Some(out.exprs().or(is_outside, is_unknown))
 }
 
 /// Records a call whose third argument may ask for executable pages.

@@ -35,15 +35,16 @@ use c_sema::types::{FunctionType, Type};
 use c_spec::{Alias, Clause, Entry, Expr, Fact, Keeping, Specifications, State, Structure, Timing};
 use c_syntax::error::LoadError;
 use cfa::{
-    Behaviour, BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options,
-    UndefinedFunctions, plain_name,
+    BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options, UndefinedFunctions,
+    plain_name,
 };
 
 use self::operands::Scalar;
 use crate::aliases::target_of;
+use crate::behaviours::call_that_writes_later;
 use crate::caller::{fail, over_approximate};
 use crate::streams::prepare_streams;
-use crate::{Call, Caller, behaviours_of, called_name, names};
+use crate::{Call, Caller, called_name, names};
 
 pub(crate) use self::implicit::Observations;
 pub use self::promises::PromisedCall;
@@ -334,15 +335,14 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
 
     /// Makes the call unsupported.
     fn refuse(&mut self, reason: &str, later: LaterEffect) {
-        let name = self.name.into();
-        let call = if self.is_users() {
-            Construct::UndefinedCall(name)
+        let explained = |call: Construct| Construct::Explained(call.into(), reason.into());
+        let mut construct = if self.is_users() {
+            explained(Construct::UndefinedCall(self.name.into()))
         } else if later == LaterEffect::Writes {
-            Construct::UnmodelledCall(name, behaviours_of(self.name).with(Behaviour::WritesLater))
+            call_that_writes_later(self.name, reason)
         } else {
-            crate::unmodelled_call(name)
+            explained(crate::unmodelled_call(self.name.into()))
         };
-        let mut construct = Construct::Explained(call.into(), reason.into());
         if later != LaterEffect::None {
             construct = construct.interfering();
         }

@@ -1,7 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Models of `glob`, without a function for errors, and of `globfree`. They give the shape of the vector of
+// Models of `glob` and `globfree`. They give the shape of the vector of
 // paths. The paths are not modelled, so no counterexample passes a call. `struct matches` is the start of
 // `glob_t`: the vector has `reserved` elements for the program, then `count` paths, then a null pointer.
+
+// Tells the program's function, if there is one, of any number of folders that cannot be read.
+void __report_folders(void *on_error) {
+  while (on_error && __unmodelled_bool()) {
+    char *path = __allocated_name();
+    ((int (*)(const char *, int))on_error)(path, __unmodelled_int());
+    __end_block(path);
+    __clobber_errno();
+  }
+}
 
 // The flags have GLOB_DOOFFS (8), GLOB_APPEND (32) and GLOB_ALTDIRFUNC (512), and those outside 0x7eff are
 // invalid. The results are 0, GLOB_NOSPACE (1), GLOB_ABORTED (2) and GLOB_NOMATCH (3).
@@ -27,6 +37,7 @@ int glob(const char *pattern, int flags, void *on_error, void *matches) {
     found->count = 0;
     found->paths = 0;
   }
+  __report_folders(on_error);
   if (result && __unmodelled_bool()) return result;
   // No more paths than `most` fit into the address space.
   size_t most = (size_t)-1 / 4 / sizeof(char *), kept = found->reserved + found->count;
@@ -44,6 +55,7 @@ int glob(const char *pattern, int flags, void *on_error, void *matches) {
   if (earlier) __end_storage(earlier);
   found->paths = paths;
   found->count += added;
+  __report_folders(on_error);
   return result;
 }
 

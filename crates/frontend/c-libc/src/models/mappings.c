@@ -110,9 +110,19 @@ void __cut_file(uint64_t size) {
   if (size < *__older_file_size()) *__older_file_size() = size;
 }
 
+// Its call tells the analyses that another process may change the memory at unknown pointers.
+void *__mapping_shared_with_child(void) { return __unknown_pointer("a shared mapping or file in a program that calls 'fork' or the like"); }
+
+// Whether a child may write to a file whose descriptor has this entry. Even a private mapping shows that.
+_Bool __may_child_write(unsigned access) {
+  IF_USED(UNUSUAL_MAPPING) return 1;
+  IF_USED(WritesThroughDescriptor) if (access != 1) return 1;
+  return 0;
+}
+
 // The protection has PROT_READ (1) and PROT_WRITE (2). The flags have MAP_SHARED (1) or MAP_PRIVATE (2),
-// MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
-// MAP_FIXED_NOREPLACE (0x100000). The lowering refuses MAP_FIXED.
+// MAP_FIXED (0x10), MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
+// MAP_FIXED_NOREPLACE (0x100000). The lowering also refuses a call with MAP_FIXED.
 void *__map(size_t length, int protection, int flags, int file, int64_t offset) {
   _Bool is_anonymous = flags & 0x20, is_shared = flags & 1, is_writable = protection & 2;
   if (length == 0 || offset % 4096 != 0 || !(flags & 3)) {
@@ -121,11 +131,13 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
   }
   if (is_anonymous ? __status() : __status_of(file)) return (void *)-1;
   if (length > (sizeof(size_t) > 4 ? 1ull << 47 : 0x7ffff000)) {
-    if (sizeof(size_t) == 4 && length <= 0xfffff000 && __is_unusual()) __interfering("a mapping of half the address space or more");
+    if (sizeof(size_t) == 4 && length <= 0xfffff000 && __is_unusual()) {
+      IF_USED(UNUSUAL_MAPPING) if (!is_anonymous) __may_share_pages(is_shared && is_writable);
+      return __unknown_pointer("a mapping of half the address space or more");
+    }
     __set_errno(12); // ENOMEM
     return (void *)-1;
   }
-  IF_USED(ANY_FORK clone) if (is_shared) __interfering("a shared mapping in a program that calls 'fork' or the like");
   size_t size = length + __rest_of_page(length);
   void *start;
   if (is_anonymous) {
@@ -138,13 +150,15 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
     else start = __new_read_only_storage(size, 4096);
     __note_mapped_file(start, file, offset, length);
     IF_USED(WritesThroughDescriptor) if (access != 1) __add_changing_mapping(start);
+    IF_USED(ANY_FORK clone) if (__may_child_write(access)) return __mapping_shared_with_child();
     IF_USED(shm_open) if (is_shared) return __unknown_pointer("a shared mapping in a program that calls 'shm_open'");
     IF_USED(UNUSUAL_MAPPING) if (__may_share_pages(is_shared && is_writable)) return __unknown_pointer("a shared mapping that writes to a file, beside another mapping of a file");
   }
+  IF_USED(ANY_FORK clone) if (is_shared) return __mapping_shared_with_child();
   IF_USED(pkey_mprotect mremap) return __unknown_pointer("a mapping in a program that calls 'pkey_mprotect' or 'mremap'");
   IF_USED(mprotect) if (!is_writable) return __unknown_pointer("a mapping that 'mprotect' may make writable");
-  IF_USED(UNUSUAL_MAPPING) if (flags & 0x140100) return __unknown_pointer("a mapping at a given address, of a stack or of huge pages");
-  IF_USED(UNUSUAL_MAPPING) if (!is_writable && (is_anonymous || !(protection & 1))) return __unknown_pointer("a mapping that only reserves addresses");
+  IF_USED(UNUSUAL_MAPPING) if (flags & 0x140110) return __unknown_pointer("a mapping at a given address, of a stack or of huge pages");
+  IF_USED(UNUSUAL_MAPPING) if (!is_writable && (is_anonymous || !(protection & 1))) return __unknown_pointer("a mapping without write access, and without a file or read access");
   return start;
 }
 

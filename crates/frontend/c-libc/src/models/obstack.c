@@ -8,10 +8,12 @@
 // Gets a chunk from the program's allocator, and starts an empty object in it.
 void __push_chunk(void *obstack, long size, char **previous) {
   struct pool { long chunk_size; char **chunk, *object, *next, *limit, *scratch; int mask; void *allocate, *release, *argument; unsigned has_argument : 1, may_have_empty_object : 1, has_failed : 1; } *pool = obstack;
-  IF_USED(_obstack_begin_1) if (pool->has_argument) __interfering("an obstack whose allocator takes a further argument");
-  char **chunk = ((void *(*)(long))pool->allocate)(size);
+  char **chunk;
+  IF_USED(_obstack_begin_1) if (pool->has_argument) chunk = ((void *(*)(void *, long))pool->allocate)(pool->argument, size); else
+  chunk = ((void *(*)(long))pool->allocate)(size);
   if (!chunk) {
-    IF_USED(obstack_alloc_failed_handler) __interfering("a handler for the failure of an obstack");
+    // The handler must not return.
+    IF_USED(obstack_alloc_failed_handler) { extern void (*obstack_alloc_failed_handler)(void); obstack_alloc_failed_handler(); __invalid_argument(); }
     exit(__unmodelled_int());
   }
   chunk[0] = (char *)chunk + size;
@@ -49,6 +51,7 @@ void _obstack_newchunk(void *obstack, int more) {
   pool->next += length;
   if (may_be_alone && __unmodelled_bool()) {
     pool->chunk[1] = old[1];
+    IF_USED(_obstack_begin_1) if (pool->has_argument) ((void (*)(void *, void *))pool->release)(pool->argument, old); else
     ((void (*)(void *))pool->release)(old);
   }
 }
@@ -57,7 +60,6 @@ void _obstack_newchunk(void *obstack, int more) {
 void obstack_free(void *obstack, void *object) {
   struct pool { long chunk_size; char **chunk, *object, *next, *limit, *scratch; int mask; void *allocate, *release, *argument; unsigned has_argument : 1, may_have_empty_object : 1, has_failed : 1; } *pool = obstack;
   __over_approximate("result of a function of <obstack.h>");
-  IF_USED(_obstack_begin_1) if (pool->has_argument) __interfering("an obstack whose allocator takes a further argument");
   for (char **chunk = pool->chunk, **previous; chunk; chunk = previous) {
     if (object && (size_t)chunk < (size_t)object && (size_t)object <= (size_t)chunk[0]) {
       pool->chunk = chunk;
@@ -66,6 +68,7 @@ void obstack_free(void *obstack, void *object) {
       return;
     }
     previous = (char **)chunk[1];
+    IF_USED(_obstack_begin_1) if (pool->has_argument) ((void (*)(void *, void *))pool->release)(pool->argument, chunk); else
     ((void (*)(void *))pool->release)(chunk);
     pool->may_have_empty_object = 1;
   }

@@ -57,18 +57,64 @@ void __become_child(void) {
   __forget_signals_of_parent();
 }
 
-int fork(void) {
-  IF_USED(pthread_atfork) __interfering("'fork' in a program that calls 'pthread_atfork'");
-  IF_USED(pthread_create thrd_create) __unsupported("'fork' in a program with threads");
-  if (__status()) return -1;
-  if (!__VERIFIER_nondet_bool()) return __new_child();
-  __become_child();
+// The latest registration by `pthread_atfork`. Each has five words: the previous one, the next one, and its handlers.
+void ***__fork_handlers(void) {
+  static void **latest;
+  return &latest;
+}
+
+// ENOMEM is 12.
+int pthread_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void)) {
+  __over_approximate("whether the handlers of 'fork' are registered");
+  if (__unmodelled_bool()) return 12;
+  void **added = __new_object(5 * sizeof *added, sizeof *added), **latest = *__fork_handlers();
+  added[0] = latest, added[1] = 0, added[2] = prepare, added[3] = parent, added[4] = child;
+  if (latest) latest[1] = added;
+  *__fork_handlers() = added;
   return 0;
 }
 
-// The effect of `changes process` in an entry.
+// Runs the handlers that precede a fork, the latest first. Returns that registration.
+void **__prepare_fork(void) {
+  void **latest = *__fork_handlers();
+  for (void **each = latest; each; each = each[0])
+    if (each[2]) ((void (*)(void))each[2])();
+  return latest;
+}
+
+// Runs the handlers of the parent or of the child up to the `latest` registration, even if the fork has failed.
+void __finish_fork(void **latest, _Bool is_child) {
+  void **each = latest;
+  while (each && each[0]) each = each[0];
+  for (; each; each = each == latest ? 0 : each[1]) {
+    void *handler = is_child ? each[4] : each[3];
+    if (handler) ((void (*)(void))handler)();
+  }
+}
+
+int fork(void) {
+  IF_USED(pthread_atfork) void **handlers = __prepare_fork();
+  IF_USED(pthread_create thrd_create) __unsupported("'fork' in a program with threads");
+  if (__status()) {
+    IF_USED(pthread_atfork) __finish_fork(handlers, 0), __clobber_errno();
+    return -1;
+  }
+  if (!__VERIFIER_nondet_bool()) {
+    int child = __new_child();
+    IF_USED(pthread_atfork) __finish_fork(handlers, 0);
+    return child;
+  }
+  __become_child();
+  IF_USED(pthread_atfork) __finish_fork(handlers, 1);
+  return 0;
+}
+
+// The effect of `changes process` in an entry. Not each such function runs the handlers of `fork`.
 void __may_become_child(void) {
-  if (__unmodelled_bool()) __become_child();
+  IF_USED(pthread_atfork) void **handlers = __unmodelled_bool() ? __prepare_fork() : 0;
+  _Bool is_child = __unmodelled_bool();
+  if (is_child) __become_child();
+  IF_USED(pthread_atfork) __finish_fork(handlers, is_child);
 }
 
 // The child runs in the memory of the parent, which waits until it calls `exec` or ends.

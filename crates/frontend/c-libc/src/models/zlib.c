@@ -3,8 +3,8 @@
 // amounts and the results are not modelled, so no counterexample passes an open stream.
 //
 // A stream has up to five blocks from its allocator, whose contents are not modelled. Its opaque member `state`
-// points to an object of the models with twelve words: those blocks, their sizes, the stream, and whether
-// that compresses.
+// points to an object of the models with thirteen words: those blocks, their sizes, the stream, whether
+// that compresses, and its gzip header.
 
 void *__zlib_malloc(void *opaque, unsigned items, unsigned size) { return malloc(items * size); }
 
@@ -121,9 +121,10 @@ int __zlib_begin(struct z_stream_s *stream, const char *version, int size, _Bool
   stream->msg = 0;
   __zlib_complete_allocator(stream);
   if (__unmodelled_bool()) return -2;
-  void **state = __new_storage(12 * sizeof(void *), 8);
+  void **state = __new_storage(13 * sizeof(void *), 8);
   state[1] = state[2] = state[3] = state[4] = 0;
   state[10] = stream;
+  IF_USED(inflateGetHeader deflateSetHeader) state[12] = 0;
   ((size_t *)state)[11] = compresses;
   __zlib_allocate(stream, state, 0, 1);
   if (!state[0]) {
@@ -171,6 +172,30 @@ int __zlib_result(void) {
   return result;
 }
 
+// May read or write the gzip header of a stream. `struct header` has the layout of `gz_header`.
+void __zlib_use_header(void *given, _Bool compresses) {
+  struct header { int text; unsigned long time; int flags, system; char *extra; unsigned extra_length, most_extra; char *name; unsigned most_name; char *comment; unsigned most_comment; int has_checksum, is_done; } *header = given;
+  if (!header || __unmodelled_bool()) return;
+  if (compresses) {
+    __inspect(header->text, header->time, header->system, header->has_checksum);
+    __check_read(header, sizeof *header);
+    if (header->extra) __zlib_read(header->extra, header->extra_length & 0xffff);
+    if (header->name && strlen(header->name)) __over_approximate("a gzip header");
+    if (header->comment && strlen(header->comment)) __over_approximate("a gzip header");
+    return;
+  }
+  if (header->extra && __unmodelled_bool()) __overwrite(header->extra, header->most_extra, "a gzip header");
+  if (header->name && __unmodelled_bool()) __overwrite(header->name, header->most_name, "a gzip header");
+  if (header->comment && __unmodelled_bool()) __overwrite(header->comment, header->most_comment, "a gzip header");
+  if (__unmodelled_bool()) header->extra = 0;
+  if (__unmodelled_bool()) header->name = 0;
+  if (__unmodelled_bool()) header->comment = 0;
+  header->is_done = __unmodelled_int();
+  if (__unmodelled_bool()) return;
+  header->text = __unmodelled_int(), header->time = __unmodelled_ulong(), header->flags = __unmodelled_int();
+  header->system = __unmodelled_int(), header->extra_length = __unmodelled_uint(), header->has_checksum = __unmodelled_int();
+}
+
 // Takes some input and gives some output. It may look at more input than it takes.
 int __zlib_process(struct z_stream_s *stream, _Bool compresses) {
   void **state = __zlib_state(stream, compresses);
@@ -181,6 +206,7 @@ int __zlib_process(struct z_stream_s *stream, _Bool compresses) {
   unsigned taken = __unmodelled_uint(), given = __unmodelled_uint();
   __VERIFIER_assume(taken <= stream->avail_in && given <= stream->avail_out);
   __zlib_read(stream->next_in, stream->avail_in);
+  IF_USED(inflateGetHeader deflateSetHeader) __zlib_use_header(state[12], compresses);
   if (given) {
     __overwrite(stream->next_out, given, "the output of zlib");
     stream->next_out += given;
@@ -231,11 +257,17 @@ int inflateValidate(struct z_stream_s *stream, int checks) { return __zlib_state
 
 int inflateEnd(struct z_stream_s *stream) { return __zlib_end(stream, 0); }
 
-int inflateGetHeader(struct z_stream_s *stream, void *header) {
-  if (!__zlib_state(stream, 0)) return -2;
-  __interfering("a gzip header that later calls of 'inflate' write");
-  return __unmodelled_int();
+// Only a stream with the format of gzip takes a header.
+int __zlib_keep_header(struct z_stream_s *stream, void *header, _Bool compresses) {
+  void **state = __zlib_state(stream, compresses);
+  if (!state || __unmodelled_bool()) return -2;
+  state[12] = header;
+  // The library stores to the header at once.
+  if (!compresses) __check_write(header, 1), __zlib_use_header(header, 0);
+  return 0;
 }
+
+int inflateGetHeader(struct z_stream_s *stream, void *header) { return __zlib_keep_header(stream, header, 0); }
 
 // The state of such a stream has one block, and two more words: the window and its size. It names no stream,
 // so the other functions reject it.
@@ -334,7 +366,8 @@ int deflatePending(struct z_stream_s *stream, unsigned *bytes, int *bits) {
 int deflatePrime(struct z_stream_s *stream, int bits, int value) { return __zlib_state(stream, 1) ? __zlib_result() : -2; }
 
 unsigned long deflateBound(struct z_stream_s *stream, unsigned long length) {
-  __zlib_state(stream, 1);
+  void **state = __zlib_state(stream, 1);
+  IF_USED(deflateSetHeader) if (state) __zlib_use_header(state[12], 1);
   return __unmodelled_ulong();
 }
 
@@ -342,11 +375,7 @@ int deflateReset(struct z_stream_s *stream) { return __zlib_reset(stream, 1); }
 
 int deflateEnd(struct z_stream_s *stream) { return __zlib_end(stream, 1); }
 
-int deflateSetHeader(struct z_stream_s *stream, void *header) {
-  if (!__zlib_state(stream, 1)) return -2;
-  __unsupported("a gzip header that later calls of 'deflate' read");
-  return __unmodelled_int();
-}
+int deflateSetHeader(struct z_stream_s *stream, void *header) { return __zlib_keep_header(stream, header, 1); }
 
 // The version of the library at run time, which may differ from the version of the header.
 const char *zlibVersion(void) {

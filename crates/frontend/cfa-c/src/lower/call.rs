@@ -233,7 +233,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The functions declared so far that a call through a pointer may reach, in ascending order.
-    fn callable_functions(&mut self) -> Vec<FuncId> {
+    pub(super) fn callable_functions(&mut self) -> Vec<FuncId> {
         for at in self.callable.examined..self.funcs.len() {
             let function = &self.funcs[at];
             // The address of the program's function does not make a helper of its name a candidate.

@@ -131,6 +131,15 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         self.lower.taken_functions()
     }
 
+    fn taken_library_functions(&mut self) -> Vec<FuncId> {
+        let mut found = self.lower.callable_functions();
+        found.retain(|func| {
+            let name = &*self.lower.funcs[func.index()].name;
+            c_libc::names::is_function(name) && !self.lower.symbols.defines(name)
+        });
+        found
+    }
+
     fn defined_function(&self, name: &str) -> Option<FuncId> {
         let &Binding::Func(func) = self.lower.externals.get(name)? else { return None };
         self.lower.symbols.defines(name).then_some(func)

@@ -125,7 +125,9 @@ impl<'a> Lower<'a> {
         {
             return self.call_external(call);
         }
-        if let Some(text) = Fact::Assumes.text_for(&name) {
+        if let Some(text) = Fact::Assumes.text_for(&name)
+            && !c_libc::is_anonymous_mapping(self.ast(), &name, call.args)
+        {
             self.rely_on(Assumption::Library(text), call.range);
         }
         if let Some(value) = self.sorting(func, call) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "observe.h"
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -9,6 +10,8 @@ static char *const arguments[] = {"true", NULL}, *const empty[] = {NULL};
 static int child, status = -1;
 
 static void handler(void) { see(9); }
+static void first(void) { status = status * 3 + 1; }
+static void second(void) { status = status * 5 + 2; }
 // Only the parent is observed, unless the child calls `see`.
 #define WITH_CHILD(code) (child = CALL(fork)) == 0 ? _exit(code) : see(child),
 
@@ -18,6 +21,7 @@ static void cases(void) {
   CASE WITH_CHILD(1) SEE(wait3, &status, 0, NULL), see(status);
   CASE WITH_CHILD(1) SEE(wait4, child, &status, 0, NULL), see(status);
   CASE if (fork() == 0) see(status), SEE(wait, NULL); else wait(NULL), _exit(0);
+  CASE SEE(pthread_atfork, first, first, NULL), SEE(pthread_atfork, second, second, first), WITH_CHILD(0) wait(NULL), see(status);
   // A pending signal would end the child.
   CASE {
     sigset_t all;
