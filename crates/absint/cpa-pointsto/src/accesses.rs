@@ -205,7 +205,10 @@ impl Transfer<'_> {
             return false;
         }
         let pointer = pointer.as_pointer(self.memory.word);
-        pointer.is_wild() || is_written_later && self.ask(Question::HasEscaped(pointer.targets))
+        // A variable of the library may have led it to a string of `argv`.
+        let is_librarys = self.memory.sets.digest(pointer.targets).traits.contains(Traits::LIBRARY);
+        pointer.is_wild()
+            || is_written_later && (is_librarys || self.ask(Question::HasEscaped(pointer.targets)))
     }
 
     /// Writes `slot`, of type `ty`, at an `address` that has been checked.

@@ -124,7 +124,10 @@ impl PointsTo {
         // The library may change its own storage without being given it. Its variables may lead to the strings of `argv`.
         let externals = &self.syntax.externals;
         let has_library_pointer = !externals.library_objects.is_empty()
-            || externals.library_variables.iter().any(|var| self.tables.is_pointer[var.index()]);
+            || externals
+                .library_variables
+                .iter()
+                .any(|&var| self.checked.var(var).ty.bits == self.memory.word.bits);
         let is_programs = |edge: &EdgeId| match module.graph[*edge].op {
             Op::Alloc { kind, .. } if kind.is_supplied() => {
                 self.tables.startup.contains(edge.index()) && !has_library_pointer
