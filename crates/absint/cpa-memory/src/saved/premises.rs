@@ -84,9 +84,13 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
     let mut functions =
         Vec::from_iter((0..module.funcs.len()).map(|func| Name::of(calls_user.contains(func))));
     for edge in (0..module.graph.edges.len()).map(EdgeId::new) {
+        let damage = match &module.graph[edge].op {
+            Op::Unsupported { construct } => Some((interference.of_construct(construct), spared)),
+            _ => None,
+        };
         let premise = (
             heap.estimates.results.get(&edge),
-            matches!(module.graph[edge].op, Op::Unsupported { .. }).then_some(spared),
+            damage,
             redundant.contains(edge.index()),
             outputs.contains(&edge),
             module.members.accessed_by(&module.graph.edges[edge.index()]),
