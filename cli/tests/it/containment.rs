@@ -691,3 +691,15 @@ int main(void) {
 }",
     );
 }
+
+#[test]
+fn an_unsupported_call_keeps_the_arguments_of_main() {
+    assert_open_lines(
+        "#include <string.h>
+#include <sys/ioctl.h>
+int main(int argc, char **argv) {
+  ioctl(0, 0x1234, counts); // OPEN
+  return argc > 1 && strlen(argv[1]) > 1;
+}",
+    );
+}

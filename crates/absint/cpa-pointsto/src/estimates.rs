@@ -122,12 +122,11 @@ impl PointsTo {
         objects.extend((0..module.objects.len()).map(ObjectId::new).filter(is_users));
         self.memory.objects_known_outside().for_each(|object| _ = objects.remove(&object));
         // The library may change its own storage without being given it. Its variables may lead to the strings of `argv`.
-        let externals = &self.syntax.externals;
-        let has_library_pointer = !externals.library_objects.is_empty()
-            || externals
-                .library_variables
-                .iter()
-                .any(|&var| self.checked.var(var).ty.bits == self.memory.word.bits);
+        let has_library_pointer = self.tables.startup.ones().any(|at| {
+            let edge = &module.graph.edges[at];
+            matches!(edge.op, Op::Havoc { var, .. } if self.checked.var(var).ty.bits == self.memory.word.bits)
+                && module.library_variables.contains(&edge.span)
+        });
         let is_programs = |edge: &EdgeId| match module.graph[*edge].op {
             Op::Alloc { kind, .. } if kind.is_supplied() => {
                 self.tables.startup.contains(edge.index()) && !has_library_pointer

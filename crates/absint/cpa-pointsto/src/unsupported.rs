@@ -106,12 +106,15 @@ impl Transfer<'_> {
     /// Lets a call that keeps to its arguments write to all that the pointer or number `slot` may reach.
     pub(crate) fn give_to_library(&mut self, path: &mut Path, slot: Slot) {
         self.share(&mut path.state, slot);
-        // An integer without provenance is taken for no address, but a pointer may have come back from the output.
+        // A pointer may have come back from the output. An integer without provenance lets nothing escape.
         let pointer = if path.state[slot].flags.contains(Flags::NUMERIC) {
             self.used_pointer(path, slot)
         } else {
             path.state[slot].as_pointer(self.memory.word)
         };
+        if pointer.flags.contains(Flags::NUMERIC) {
+            self.memory.note_numeric_argument();
+        }
         self.memory.escape_reach(&pointer, Use::Unsupported);
         self.memory.escape(pointer.targets);
         self.write_to_escaped(path);

@@ -38,6 +38,8 @@ pub(super) struct Escapes {
     /// The addresses that output or branches may have shown. They are exposed once a plain number is used as a pointer.
     shown: Option<Value>,
     has_numeric_pointers: bool,
+    /// Whether an unsupported call is given an integer that may be one of those addresses.
+    has_numeric_argument: bool,
     /// Whether a number may be the address of any object.
     is_all_exposed: bool,
     /// Whether a pointer from outside the program is exposed, or unanalysed code may have stored one.
@@ -69,7 +71,7 @@ impl Memory {
         self.escapes.has_foreign_pointers || self.escapes.damage > Damage::Pointer
     }
 
-    /// Whether the address of an object of `class` may be known outside the program.
+    /// Whether the program itself may have made the address of an object of `class` known outside.
     pub(super) fn may_be_known_outside(&self, class: Class) -> bool {
         let is_shown = |shown: Value| {
             [shown.targets, shown.sources]
@@ -79,8 +81,12 @@ impl Memory {
         let data = &self.classes[class.index()];
         data.has_escaped
             || data.is_exposed
-            || self.escapes.is_all_exposed
-            || self.escapes.shown.is_some_and(is_shown)
+            || self.escapes.has_numeric_argument && self.escapes.shown.is_some_and(is_shown)
+    }
+
+    /// Notes that an unsupported call is given a large integer without provenance.
+    pub(crate) fn note_numeric_argument(&mut self) {
+        self.escapes.has_numeric_argument = true;
     }
 
     /// The declared objects whose addresses [may be known outside](Self::may_be_known_outside).
