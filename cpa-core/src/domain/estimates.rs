@@ -10,7 +10,7 @@
 //!
 //! Neither analysis proves the access alone. So the later one narrows each value that it reads by the
 //! result of the earlier one, which is a reduced product in one direction (Brat, Navas, Shi and Venet,
-//! *IKOS*, 2014). An estimate names no objects, so the two may abstract memory differently.
+//! *IKOS*, 2014). Objects are named only by their declarations and allocations, so the two may abstract memory differently.
 
 use cfa::{EdgeId, FuncId, ObjectId, VarId};
 use numeric::Interval;
