@@ -251,6 +251,6 @@ pub(crate) fn unusual_choice(out: &mut impl Caller) -> ExprId {
 }
 
 /// Gives `errno` an unmodelled value, if the program uses it.
-pub(crate) fn clobber_errno(out: &mut impl Caller) {
+pub fn clobber_errno(out: &mut impl Caller) {
     out.call_model("__errno_any", Vec::new());
 }

@@ -104,7 +104,7 @@ pub use c_spec::Fact;
 pub use c_spec::{VERSION as SPECIFICATIONS_VERSION, stated_version};
 pub use c_syntax::{Usage, usages};
 pub use callbacks::call_back;
-pub use caller::{Call, Caller, over_approximate};
+pub use caller::{Call, Caller, clobber_errno, over_approximate};
 pub use conditions::model_covers;
 pub use drafts::draft_specification;
 pub use entries::{

@@ -80,6 +80,8 @@ facts! {
     SizesThreadStack,
     /// Starts a process that may share memory with this one.
     Forks,
+    /// Writes no memory of the program, and runs none of its code but signal handlers.
+    SafeAfterVfork,
 
     // Threads
     /// Is wrapped by a test harness, which controls the schedule at its calls.

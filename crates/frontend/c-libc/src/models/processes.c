@@ -117,7 +117,7 @@ void __may_become_child(void) {
   IF_USED(pthread_atfork) __finish_fork(handlers, is_child);
 }
 
-// The child runs in the memory of the parent, which waits until it calls `exec` or ends.
+// The child runs in the memory of the parent, which waits until it calls `exec` or ends. The lowering adds what it may change.
 int vfork(void) {
   if (__status()) return -1;
   if (__VERIFIER_nondet_bool()) {
@@ -125,7 +125,6 @@ int vfork(void) {
     __forget_signals_of_parent();
     return 0;
   }
-  __unsupported("what the child of 'vfork' changes in the memory of its parent");
   return __new_child();
 }
 

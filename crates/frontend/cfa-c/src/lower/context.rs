@@ -80,6 +80,7 @@ pub(super) struct Cx<'a> {
     /// The labels whose addresses are taken, with the addresses.
     pub(super) label_addresses: Vec<(LabelName<'a>, ExprId)>,
     pub(super) computed_gotos: Vec<ComputedGoto>,
+    pub(super) vforks: Vec<super::vfork::Vfork>,
 }
 
 impl Cx<'_> {
@@ -114,6 +115,7 @@ impl Cx<'_> {
             gotos: Vec::new(),
             label_addresses: Vec::new(),
             computed_gotos: Vec::new(),
+            vforks: Vec::new(),
         }
     }
 }

@@ -171,6 +171,7 @@ impl<'a> Lower<'a> {
         };
         self.edge(self.cur, self.cx.exit, op, end);
         self.finish_jumps(self.cx.exit);
+        self.confine_vforks();
         if returns_lists {
             self.cur = self.cx.exit;
             self.return_lists(pending.params, end);

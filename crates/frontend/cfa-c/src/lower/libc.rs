@@ -138,25 +138,9 @@ impl<'a> Lower<'a> {
         let result = c_libc::call_model(&mut out, &description, func);
         c_libc::run_hooks(&mut out, &description);
         if &*name == "vfork" {
-            self.resume_parent(&result, call.range);
+            self.resume_parent(&result, call);
         }
         result
-    }
-
-    /// Emits an unsupported edge on the path on which `vfork` returns to the parent. The child runs
-    /// in the caller's stack frame and may have changed its variables, which an unsupported edge
-    /// inside the model would not cover.
-    fn resume_parent(&mut self, result: &Val, range: Range) {
-        let is_parent = match *result {
-            Val::Int(child, _) => self.exprs.outside(child, -1, 0),
-            _ => self.exprs.truth_const(true),
-        };
-        self.when(is_parent, range, |lower| {
-            lower.unsupported(
-                "what the child of 'vfork' changes in the variables of its caller",
-                range,
-            );
-        });
     }
 
     /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.

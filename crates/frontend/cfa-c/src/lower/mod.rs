@@ -64,6 +64,7 @@ mod unsequenced;
 mod unwinding;
 mod variables;
 mod variadic;
+mod vfork;
 
 pub(crate) use source_facts::{Purpose, SourceFacts};
 
