@@ -703,3 +703,38 @@ int main(int argc, char **argv) {
 }",
     );
 }
+
+#[test]
+fn a_fixed_mapping_within_an_earlier_one_withholds_no_proof() {
+    assert_open_lines(
+        "#include <sys/mman.h>
+int main(void) {
+  char *page = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (page == MAP_FAILED) return 1;
+  mmap(page, 4096, PROT_READ | PROT_WRITE, MAP_FIXED | MAP_PRIVATE | MAP_ANONYMOUS, -1, 0); // OPEN
+  count();
+}",
+    );
+}
+
+#[test]
+fn a_child_of_vfork_that_only_starts_a_command_leaves_the_memory_alone() {
+    assert_open_lines(
+        "#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+int main(int argc, char **argv) {
+  if (argc < 2) return 1;
+  pid_t child = vfork(); // OPEN
+  if (child < 0) return 1;
+  if (child == 0) {
+    dup2(2, 1);
+    execl(\"/bin/sh\", \"sh\", \"-c\", argv[1], (char *)0);
+    perror(argv[1]);
+    _exit(errno == ENOENT ? 127 : 126);
+  }
+  return strlen(argv[1]) > 1;
+}",
+    );
+}

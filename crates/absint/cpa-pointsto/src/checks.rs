@@ -141,7 +141,7 @@ impl Transfer<'_> {
             self.raise_about(&pointer, &[Fault::InvalidFree], Cause::SeveralObjects);
         }
         let mut valid = pointer;
-        valid.flags -= Flags::STRAY | Flags::DANGLING;
+        valid.flags -= Flags::STRAY | Flags::ARBITRARY | Flags::DANGLING;
         valid.targets = self.memory.sets.apply(valid.targets, Operation::Freeable);
         self.refine(&mut path.state, slot, valid)?;
         Ok(valid)

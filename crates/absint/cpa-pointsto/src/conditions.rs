@@ -249,6 +249,8 @@ impl Transfer<'_> {
             let mut value = state[own];
             if op == CmpOp::Eq && state[other].truth() == Some(true) {
                 value.exclude_zero();
+            } else if op == CmpOp::Ne && self.is_all_ones(&state[other], ty) {
+                value.exclude_all_ones();
             } else if let Some(target) = self.only_target(&state[other]).filter(|_| op == CmpOp::Ne)
             {
                 value.targets = self.memory.sets.apply(value.targets, Operation::Without(target));
@@ -256,6 +258,12 @@ impl Transfer<'_> {
             self.refine(state, own, value)?;
         }
         Ok(())
+    }
+
+    /// Whether `value`, of type `ty`, is the number with the bits of [`Value::ALL_ONES`].
+    fn is_all_ones(&self, value: &Value, ty: IntTy) -> bool {
+        let word = self.memory.word;
+        ty.bits == word.bits && value.as_constant().is_some_and(|it| word.wrap(it) == word.max())
     }
 
     /// The one address that `value` stands for, if it is that precise.

@@ -66,8 +66,7 @@ impl Transfer<'_> {
                 if self.tables.is_pointer[var.index()]
                     && self.exprs.as_const(value) == Some(self.memory.word.max())
                 {
-                    // As a number, `SIG_ERR` would join with a null pointer to any address.
-                    slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
+                    slot = path.state.add(Value::ALL_ONES);
                 }
                 self.keep_provenance(var, &path.state[slot]);
                 let slot = self.for_variable(path, var, Some(value), slot);

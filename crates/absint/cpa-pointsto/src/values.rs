@@ -16,7 +16,7 @@ const MAX_ZEROS: u8 = 16;
 bitflags::bitflags! {
     /// What a value may be. A join takes the union.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub(crate) struct Flags: u16 {
+    pub(crate) struct Flags: u32 {
         /// The number 0, or a null pointer. Without this flag, 0 is excluded from the range.
         const ZERO = 1;
         /// Any bits other than 0 that point to no object: an indeterminate value, or null plus an
@@ -50,6 +50,8 @@ bitflags::bitflags! {
         const UNMODELLED = 1 << 14;
         /// A stray pointer that is made from a small number, or by adding to a pointer without an object.
         const DISPLACED = 1 << 15;
+        /// A stray pointer that may differ from [`Value::ALL_ONES`].
+        const ARBITRARY = 1 << 16;
         /// The provenance of a number, besides its [sources](Value::sources).
         const PROVENANCE = Self::OF_EXPOSED.bits() | Self::OF_FOREIGN.bits();
         /// The pointers that may reach escaped objects of the program.
@@ -57,8 +59,8 @@ bitflags::bitflags! {
         /// The pointers that may reach other objects than their targets.
         const WILD = Self::FAR.bits() | Self::UNMODELLED.bits();
         /// What a wild pointer may be until an access through it has succeeded.
-        const UNCHECKED = Self::STRAY.bits() | Self::DANGLING.bits() | Self::READ_ONLY.bits()
-            | Self::UNWRITTEN.bits();
+        const UNCHECKED = Self::STRAY.bits() | Self::ARBITRARY.bits() | Self::DANGLING.bits()
+            | Self::READ_ONLY.bits() | Self::UNWRITTEN.bits();
     }
 }
 
@@ -177,7 +179,11 @@ impl Value {
     pub(crate) const NULL: Self =
         Self { numbers: Interval::constant(0), flags: Flags::ZERO, ..Self::NONE };
     pub(crate) const INDETERMINATE: Self =
-        Self { flags: Flags::ZERO.union(Flags::STRAY), ..Self::NULL };
+        Self { flags: Flags::ZERO.union(Flags::STRAY).union(Flags::ARBITRARY), ..Self::NULL };
+    /// The pointer by which a call such as `mmap` or `signal` reports a failure. As a number, it would join with a null
+    /// pointer to any address.
+    pub(crate) const ALL_ONES: Self =
+        Self { flags: Flags::STRAY.union(Flags::DISPLACED), ..Self::NONE };
 
     /// The numbers of a `range` that is not empty.
     pub(crate) fn range(range: Interval) -> Self {
@@ -293,7 +299,7 @@ impl Value {
         let is_small = self.numbers.wrap(IntTy { signed: true, ..word }).abs().high < MARGIN;
         self.restrict(Interval::constant(0));
         self.zeros = MAX_ZEROS;
-        self.flags |= Flags::STRAY;
+        self.flags |= Flags::STRAY | Flags::ARBITRARY;
         match (is_small, self.has_provenance()) {
             (true, _) => Self { flags: self.flags | Flags::DISPLACED, ..self },
             (false, true) => self.or_wild(Flags::FORGED),
@@ -304,7 +310,14 @@ impl Value {
     /// Keeps only the part of a [pointer](Self::as_pointer) that has an object.
     pub(crate) fn assume_object(&mut self) {
         self.numbers = NO_NUMBERS;
-        self.flags -= Flags::ZERO | Flags::STRAY | Flags::NUMERIC | Flags::DISPLACED;
+        self.flags -= Self::INDETERMINATE.flags | Flags::NUMERIC | Flags::DISPLACED;
+    }
+
+    /// Removes [`Self::ALL_ONES`], if that is the only stray pointer.
+    pub(crate) fn exclude_all_ones(&mut self) {
+        if !self.flags.contains(Flags::ARBITRARY) {
+            self.flags -= Self::ALL_ONES.flags;
+        }
     }
 
     /// Improves the bounds of a pointer by what its targets imply.

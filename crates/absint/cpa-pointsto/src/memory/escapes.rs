@@ -38,7 +38,7 @@ pub(super) struct Escapes {
     /// The addresses that output or branches may have shown. They are exposed once a plain number is used as a pointer.
     shown: Option<Value>,
     has_numeric_pointers: bool,
-    /// Whether an unsupported call is given an integer that may be one of those addresses.
+    /// Whether an unsupported call is given an integer that may be a shown or exposed address, so that those objects escape.
     has_numeric_argument: bool,
     /// Whether a number may be the address of any object.
     is_all_exposed: bool,
@@ -73,20 +73,8 @@ impl Memory {
 
     /// Whether the program itself may have made the address of an object of `class` known outside.
     pub(super) fn may_be_known_outside(&self, class: Class) -> bool {
-        let is_shown = |shown: Value| {
-            [shown.targets, shown.sources]
-                .into_iter()
-                .any(|set| self.sets.classes(set).any(|it| it == class))
-        };
         let data = &self.classes[class.index()];
-        data.has_escaped
-            || data.is_exposed
-            || self.escapes.has_numeric_argument && self.escapes.shown.is_some_and(is_shown)
-    }
-
-    /// Notes that an unsupported call is given a large integer without provenance.
-    pub(crate) fn note_numeric_argument(&mut self) {
-        self.escapes.has_numeric_argument = true;
+        data.has_escaped || data.is_exposed
     }
 
     /// The declared objects whose addresses [may be known outside](Self::may_be_known_outside).
@@ -113,6 +101,10 @@ impl Memory {
         if self.escapes.has_numeric_pointers {
             return self.expose(value);
         }
+        if self.escapes.has_numeric_argument {
+            self.expose_set(value.targets);
+            self.expose_set(value.sources);
+        }
         let known = self.escapes.shown.unwrap_or(Value::NONE);
         self.escapes.shown = Some(known.computed_from(value, &mut self.sets));
     }
@@ -130,6 +122,19 @@ impl Memory {
         }
     }
 
+    /// Notes that an unsupported call is given a large integer without provenance. That may be any address of the program's
+    /// own making that it has shown or exposed.
+    pub(crate) fn note_numeric_argument(&mut self) {
+        if std::mem::replace(&mut self.escapes.has_numeric_argument, true) {
+            return;
+        }
+        self.blame(Use::Unsupported);
+        if let Some(shown) = self.escapes.shown {
+            self.show(&shown);
+        }
+        self.escape_exposed_so_far();
+    }
+
     /// Notes that the bits of `value` go where they are not followed.
     pub(crate) fn expose(&mut self, value: &Value) {
         if value.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN) {
@@ -141,7 +146,7 @@ impl Memory {
     }
 
     fn expose_set(&mut self, set: TargetSet) {
-        if self.escapes.has_forgeries {
+        if self.escapes.has_forgeries || self.escapes.has_numeric_argument {
             self.blame(Use::Exposure);
             self.escape(set);
         } else if !self.escapes.exposed_sets.contains(set.index()) {
@@ -181,6 +186,10 @@ impl Memory {
         if self.escapes.is_all_exposed {
             self.suffer(Damage::Pointer, usage);
         }
+        self.escape_exposed_so_far();
+    }
+
+    fn escape_exposed_so_far(&mut self) {
         let exposed = self.all_classes().filter(|class| self.classes[class.index()].is_exposed);
         self.escape_classes(exposed.collect());
     }
