@@ -426,6 +426,12 @@ impl Analyser<dyn AnyDomain> {
         self.paused.as_ref().is_some_and(|solver| solver.precision == precision)
     }
 
+    /// Runs a pass that changes only the findings, if [that is possible](Self::can_pause).
+    pub(crate) fn pass_aside(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
+        let Some(copying) = self.copying else { return Ok(()) };
+        (copying.pass_in_copy)(self, cx, precision, &Request::default()).map(drop)
+    }
+
     /// Runs a pass in a copy of the domain, which is a `D`, and takes over its findings.
     fn pass_in_copy<D: Interpretable + Clone>(
         &mut self,

@@ -15,7 +15,7 @@ use steps::{Cost, Deadline, Steps, Stopwatch};
 use crate::analyser::Request;
 use crate::erased::AnyDomain;
 use crate::lines::{Described, Lines};
-use crate::{Alarm, Analyser, Extent, FLOOR, PRECISIONS, Precision, Reachable};
+use crate::{Alarm, Analyser, Extent, FLOOR, MODULAR, PRECISIONS, Precision, Reachable};
 
 /// Publishing the result of a pass, for each node.
 const PUBLISHED_NODE_COST: Cost = Cost::new(320);
@@ -44,7 +44,7 @@ pub struct PassResult {
     pub passes: usize,
     /// Which code the pass has analysed; `None` for the floor.
     pub extent: Option<Extent>,
-    /// Whether the pass has ended at a limit, with results for only some functions.
+    /// Whether the pass has ended at a limit, with results for only some functions, or is a [stand-in](Self::is_stand_in).
     pub is_cut_off: bool,
     /// The points that are not proved unreachable.
     pub reachable: Reachable,
@@ -65,6 +65,11 @@ pub struct PassResult {
 }
 
 impl PassResult {
+    /// Whether this is the result of the modular pass that runs while the floor [pauses](Wanted::floor_pause).
+    pub fn is_stand_in(&self) -> bool {
+        self.passes == 0 && self.is_cut_off
+    }
+
     /// Conditions that hold at the loop heads of the program, if this pass was to
     /// [export](Wanted::invariants) them.
     pub fn invariants(&self, program: &Program) -> Invariants {
@@ -103,6 +108,8 @@ pub struct Wanted {
     pub lines: Option<Lines>,
     /// `None` if the modular pass always comes first.
     pub head_start: Option<HeadStart>,
+    /// The steps after which the floor pauses for a modular pass, since it proves nothing until it ends.
+    pub floor_pause: Option<Steps>,
     /// The passes that do not run.
     pub skipped: Vec<Precision>,
     /// Whether each [`MissingFact`](crate::MissingFact) of the first fixpoint is published.
@@ -234,7 +241,14 @@ impl AbstractInterpreter {
         mut floor: Box<Analyser<dyn AnyDomain>>,
     ) -> Result<bool, Stop> {
         cx.report(&Progress::Interpreting { pass: FLOOR.name });
-        match floor.pass(cx, FLOOR, &Request::default()) {
+        let steps = self.wanted.floor_pause.filter(|_| self.analyser.can_pause());
+        let request = Request { pause: steps.map(Deadline::after), ..Request::default() };
+        let mut ended = floor.pass(cx, FLOOR, &request);
+        if floor.is_paused(FLOOR) {
+            self.stand_in_for_floor(cx)?;
+            ended = floor.pass(cx, FLOOR, &Request::default());
+        }
+        match ended {
             Ok(_) if floor.domain.is_valid() => {}
             Ok(_) | Err(Stop::GaveUp(_)) => return Ok(false),
             Err(stop) => return Err(stop),
@@ -245,6 +259,18 @@ impl AbstractInterpreter {
         self.analyser.adopt_floor(cx, floor.findings)?;
         self.publish(cx, 0, false, Invariants::new(), Described::default());
         Ok(!spills.is_general)
+    }
+
+    /// Publishes what the modular pass proves without a floor. No later pass builds on that.
+    fn stand_in_for_floor(&mut self, cx: &mut Cx) -> Result<(), Stop> {
+        let earlier = self.analyser.findings.clone();
+        cx.report(&Progress::Interpreting { pass: MODULAR.name });
+        let ended = self.analyser.pass_aside(cx, MODULAR);
+        self.publish(cx, 0, true, Invariants::new(), Described::default());
+        self.analyser.findings = earlier;
+        ended?;
+        cx.report(&Progress::Interpreting { pass: FLOOR.name });
+        Ok(())
     }
 
     /// The steps by which the first fixpoint is to start before the modular pass, given those of the floor.

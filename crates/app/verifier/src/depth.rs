@@ -32,7 +32,7 @@ fn with_depths(facts: &Facts) -> Vec<(Arc<PassResult>, usize)> {
         };
         (pass, depth)
     };
-    facts.results::<PassResult>().map(with_depth).collect()
+    facts.results::<PassResult>().filter(|pass| !pass.is_stand_in()).map(with_depth).collect()
 }
 
 /// The depth of the run with these `facts`.

@@ -38,6 +38,8 @@ const STEPS_PER_EDGE: Steps = Steps::new(350_000);
 /// in a larger one the head start would not suffice.
 const HEAD_START: HeadStart =
     HeadStart { floor_steps: Steps::mega(12)..Steps::mega(230), steps: Steps::mega(3600) };
+/// The floor of most programs of ten thousand lines ends within these steps.
+const FLOOR_PAUSE: Steps = Steps::giga(1);
 /// With more open checks than this, no refinement is expected to complete the proof.
 const MANY_ALARMS: usize = 100;
 /// A pass counts as making progress if it proves this percentage of the open checks.
@@ -134,6 +136,8 @@ impl Passes {
         let has_head_start = !is_awaited
             && !run.verifier.is_for_comparisons
             && run.effort.allows_head_start(self.decide_checks);
+        // A run that is compared with another must prove no more than its depth says.
+        let is_compared = run.verifier.is_for_comparisons || run.verifier.incremental.is_some();
         let mut task = ModuleTask {
             checked: Arc::clone(run.loaded.checked()),
             config: run.queue[id].stage.config.clone(),
@@ -141,6 +145,7 @@ impl Passes {
             self_check: run.verifier.self_check.clone(),
             wanted: Wanted {
                 head_start: has_head_start.then_some(HEAD_START),
+                floor_pause: (!is_compared).then_some(FLOOR_PAUSE),
                 missing_facts: self.decide_checks && run.effort.is_fresh(),
                 all_passes: true,
                 invariants: run.verifier.invariants,
@@ -319,7 +324,7 @@ pub(crate) fn adopt_proofs(run: &mut Run<'_>, result: &Arc<PassResult>, checks: 
 
 /// Whether `result` allows for all jumps that may occur.
 fn covers_jumps(run: &Run<'_>, result: &PassResult) -> bool {
-    result.passes == 0 || !run.decisions.may_jump_at_any_time()
+    result.passes == 0 && !result.is_stand_in() || !run.decisions.may_jump_at_any_time()
 }
 
 /// Notes the proved checks that no execution gets to.

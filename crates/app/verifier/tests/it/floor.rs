@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the passes take from the floor, and in which order they follow it.
 
+use std::sync::Arc;
+
 use algo_absint::{AbstractInterpreter, Analyser, Extent, HeadStart, PassResult, Wanted};
 use cfa::{Category, Options, Property};
 use cpa_core::{Cx, Engine, Facts};
@@ -12,19 +14,24 @@ use crate::{HEADER, load_module};
 
 /// The extent of the floor and of the first two passes over `text`, each with whether an alarm is left.
 fn passes(text: &str, head_start: Option<Steps>) -> Vec<(Option<Extent>, bool)> {
+    let head_start =
+        head_start.map(|steps| HeadStart { floor_steps: Steps::new(0)..Steps::MAX, steps });
+    let results = first_results(text, Wanted { head_start, ..Wanted::default() });
+    results.iter().map(|it| (it.extent, !it.alarms.is_empty())).collect()
+}
+
+fn first_results(text: &str, wanted: Wanted) -> Vec<Arc<PassResult>> {
     let faults = Property::of(&Category::DEFAULT).faults;
     let loaded = load_module(&format!("{HEADER}{text}"), &Options { faults, ..Options::default() });
     let domain = MemoryDomain::of(loaded.checked());
     let floor = PointsTo::of(loaded.checked(), domain.tables());
     let analyser = Analyser::with_domain(domain).refining_copies(None);
-    let head_start =
-        head_start.map(|steps| HeadStart { floor_steps: Steps::new(0)..Steps::MAX, steps });
-    let wanted = Wanted { all_passes: true, head_start, ..Wanted::default() };
+    let wanted = Wanted { all_passes: true, ..wanted };
     let mut engine = AbstractInterpreter::new(analyser, 0, wanted).with_floor(floor);
     let facts = Facts::default();
     engine.share(&facts);
     engine.run(&mut Cx::unlimited());
-    facts.results::<PassResult>().take(3).map(|it| (it.extent, !it.alarms.is_empty())).collect()
+    facts.results::<PassResult>().take(3).collect()
 }
 
 /// The floor knows no relations, and the modular pass knows nothing about memory. So `fill` is proved
@@ -103,4 +110,16 @@ fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
     let (modular, whole) = (Some(Extent::Modular), Some(Extent::Whole));
     assert_eq!(passes(text, Some(Steps::giga(1))), [(None, true), (whole, true), (modular, true)]);
     assert_eq!(passes(text, Some(Steps::new(1))), [(None, true), (modular, true), (whole, true)]);
+}
+
+#[test]
+fn a_long_floor_pauses_for_a_modular_pass_and_then_proves_as_much() {
+    let alarms = |floor_pause| {
+        let wanted = Wanted { floor_pause, ..Wanted::default() };
+        let results = first_results(&program("17", "16", "17"), wanted);
+        Vec::from_iter(results.iter().map(|it| (it.is_stand_in(), it.alarms.len())))
+    };
+    let (straight, paused) = (alarms(None), alarms(Some(Steps::new(1))));
+    assert!(paused[0].0 && paused[0].1 > 0, "{paused:?}");
+    assert_eq!(paused[1..], straight[..2]);
 }
