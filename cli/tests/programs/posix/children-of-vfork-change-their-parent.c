@@ -43,7 +43,11 @@ int main(void) {
     if (!vfork()) longjmp(back, 1);
     assert(!global);
     break;
-  case 6: {
+  case 6:
+    if (!vfork()) (unsigned long)&back > 4096 ? global = 1 : 0, _exit(0);
+    assert(!global);
+    break;
+  case 7: {
     pid_t child = vfork();
     if (child == 0) child = 5;
     if (child == 5) global = 1, _exit(0);

@@ -6,7 +6,7 @@
 
 use c_spec::Fact;
 use cfa::ir::{Edge, Op, Span};
-use cfa::{Behaviours, Construct, EdgeId, NodeId, ObjectOp, VarId};
+use cfa::{Behaviours, Construct, EdgeId, ExprId, ExprKind, NodeId, ObjectOp, VarId};
 use rustc_hash::FxHashSet;
 
 use super::call::Call;
@@ -93,7 +93,12 @@ impl<'a> Lower<'a> {
     /// Whether an execution may pass `op` while the variables `zeros` are 0.
     fn may_pass(&self, op: &Op, zeros: &[VarId]) -> bool {
         let Op::Assume { cond, truth } = *op else { return true };
-        !self.exprs.vars(cond).iter().all(|var| zeros.contains(var))
+        let is_unknown = |&part: &ExprId| match self.exprs.get(part).kind {
+            ExprKind::Var(var) => !zeros.contains(&var),
+            ExprKind::Pointer(_) => true,
+            _ => false,
+        };
+        cfa::reachable([cond], |part| self.exprs.operands(part)).iter().any(is_unknown)
             || cfa::eval(&self.exprs, cond, &mut |_| 0).ok().is_none_or(|it| (it != 0) == truth)
     }
 
