@@ -67,8 +67,15 @@ impl Transfer<'_> {
 
     /// Notes that a branch on `number` tells something about the addresses that it is computed from.
     pub(crate) fn reveal(&mut self, number: &Value) {
-        if !number.sources.is_empty() && number.is_number() {
-            self.memory.show(&Value { sources: number.sources, ..Value::NONE });
+        if number.sources.is_empty() || !number.is_number() {
+            return;
+        }
+        let addresses = Value { sources: number.sources, ..Value::NONE };
+        // The models of formats branch on the numbers that they convert.
+        if self.is_in_model() {
+            self.memory.print(&addresses);
+        } else {
+            self.memory.show(&addresses);
         }
     }
 

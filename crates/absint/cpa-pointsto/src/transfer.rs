@@ -221,7 +221,7 @@ impl Transfer<'_> {
                 }
                 if query == Query::Object {
                     // That number is the address of the object, as `%p` prints it.
-                    self.memory.show(&path.state[pointer]);
+                    self.memory.print(&path.state[pointer]);
                     answer = answer.computed_from(&path.state[pointer], &mut self.memory.sets);
                 }
                 let slot = path.state.add(answer);

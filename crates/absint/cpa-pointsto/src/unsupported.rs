@@ -106,15 +106,13 @@ impl Transfer<'_> {
     /// Lets a call that keeps to its arguments write to all that the pointer or number `slot` may reach.
     pub(crate) fn give_to_library(&mut self, path: &mut Path, slot: Slot) {
         self.share(&mut path.state, slot);
-        // A pointer may have come back from the output. An integer without provenance lets nothing escape.
+        // A pointer may have come back from the output.
         let pointer = if path.state[slot].flags.contains(Flags::NUMERIC) {
             self.used_pointer(path, slot)
         } else {
             path.state[slot].as_pointer(self.memory.word)
         };
-        if pointer.flags.contains(Flags::NUMERIC) {
-            self.memory.note_numeric_argument();
-        }
+        self.memory.note_unsupported_argument(&pointer);
         self.memory.escape_reach(&pointer, Use::Unsupported);
         self.memory.escape(pointer.targets);
         self.write_to_escaped(path);

@@ -96,10 +96,15 @@ fn may_leave_object(out: &mut impl Caller, values: &[Val]) -> Option<ExprId> {
     let last = exprs.binary(BinOp::Sub, length, one);
     let last = exprs.binary(BinOp::BitOr, last, mask);
     let bytes = exprs.binary(BinOp::Add, last, one);
-    let is_inside = out.query(Query::Accessible { bytes, write: true }, start);
+    Some(may_exceed_object(out, start, bytes, true))
+}
+
+/// The condition that so many `bytes` at `start` are not known to lie within one object that permits a read or a `write`.
+fn may_exceed_object(out: &mut impl Caller, start: ExprId, bytes: ExprId, write: bool) -> ExprId {
+    let is_inside = out.query(Query::Accessible { bytes, write }, start);
     let is_unknown = out.query(Query::IsUnknown, start);
     let is_outside = out.exprs().not(is_inside);
-    Some(out.exprs().or(is_outside, is_unknown))
+    out.exprs().or(is_outside, is_unknown)
 }
 
 /// Records a call whose third argument may ask for executable pages.
@@ -131,9 +136,6 @@ pub(crate) fn protect_pages(out: &mut impl Caller, values: &[Val]) {
     };
     let protection = protection.and_then(|it| out.exprs().as_const(it));
     out.note_protection(start, protection.is_some_and(|it| it & i128::from(PROT_READ) != 0));
-    let is_inside = out.query(Query::Accessible { bytes, write: false }, start);
-    let is_unknown = out.query(Query::IsUnknown, start);
-    let is_outside = out.exprs().not(is_inside);
-    let is_doubtful = out.exprs().or(is_outside, is_unknown);
+    let is_doubtful = may_exceed_object(out, start, bytes, false);
     out.when(is_doubtful, |out| out.refuse(Construct::Trap(cfa::PROTECTION.into())));
 }

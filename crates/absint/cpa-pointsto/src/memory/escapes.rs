@@ -38,7 +38,10 @@ pub(super) struct Escapes {
     /// The addresses that output or branches may have shown. They are exposed once a plain number is used as a pointer.
     shown: Option<Value>,
     has_numeric_pointers: bool,
-    /// Whether an unsupported call is given an integer that may be a shown or exposed address, so that those objects escape.
+    /// Those of them that are converted to text. They escape with the exposed ones, once an unsupported call may read them.
+    printed: Option<Value>,
+    has_unsupported_reader: bool,
+    /// Whether an unsupported call is given a large number without provenance, so that all shown objects escape.
     has_numeric_argument: bool,
     /// Whether a number may be the address of any object.
     is_all_exposed: bool,
@@ -96,14 +99,30 @@ impl Memory {
         (0..self.classes.len()).map(Class::new)
     }
 
-    /// Notes that the bits of `value` are written or tested, so that they may come back as a plain number.
-    pub(crate) fn show(&mut self, value: &Value) {
-        if self.escapes.has_numeric_pointers {
-            return self.expose(value);
-        }
-        if self.escapes.has_numeric_argument {
+    /// Notes that the bits of `value` are converted to text, which has no provenance.
+    pub(crate) fn print(&mut self, value: &Value) {
+        if self.escapes.has_unsupported_reader {
             self.expose_set(value.targets);
             self.expose_set(value.sources);
+        } else {
+            let known = self.escapes.printed.unwrap_or(Value::NONE);
+            self.escapes.printed = Some(known.computed_from(value, &mut self.sets));
+        }
+        self.remember_shown(value);
+    }
+
+    /// Notes that the bits of `value` are written or tested, so that they may come back as a plain number.
+    pub(crate) fn show(&mut self, value: &Value) {
+        if self.escapes.has_numeric_argument {
+            self.print(value);
+        } else {
+            self.remember_shown(value);
+        }
+    }
+
+    fn remember_shown(&mut self, value: &Value) {
+        if self.escapes.has_numeric_pointers {
+            return self.expose(value);
         }
         let known = self.escapes.shown.unwrap_or(Value::NONE);
         self.escapes.shown = Some(known.computed_from(value, &mut self.sets));
@@ -122,17 +141,22 @@ impl Memory {
         }
     }
 
-    /// Notes that an unsupported call is given a large integer without provenance. That may be any address of the program's
-    /// own making that it has shown or exposed.
-    pub(crate) fn note_numeric_argument(&mut self) {
-        if std::mem::replace(&mut self.escapes.has_numeric_argument, true) {
-            return;
+    /// Notes that an unsupported call is given an `argument`. That may hold or lead to any printed or exposed address, also as
+    /// text. A large number without provenance may be any shown address.
+    pub(crate) fn note_unsupported_argument(&mut self, argument: &Value) {
+        if !std::mem::replace(&mut self.escapes.has_unsupported_reader, true) {
+            self.blame(Use::Unsupported);
+            self.escape_exposed_so_far();
+            if let Some(printed) = self.escapes.printed.take() {
+                self.print(&printed);
+            }
         }
-        self.blame(Use::Unsupported);
-        if let Some(shown) = self.escapes.shown {
-            self.show(&shown);
+        if argument.flags.contains(Flags::NUMERIC)
+            && !std::mem::replace(&mut self.escapes.has_numeric_argument, true)
+            && let Some(shown) = self.escapes.shown
+        {
+            self.print(&shown);
         }
-        self.escape_exposed_so_far();
     }
 
     /// Notes that the bits of `value` go where they are not followed.
@@ -146,7 +170,7 @@ impl Memory {
     }
 
     fn expose_set(&mut self, set: TargetSet) {
-        if self.escapes.has_forgeries || self.escapes.has_numeric_argument {
+        if self.escapes.has_forgeries || self.escapes.has_unsupported_reader {
             self.blame(Use::Exposure);
             self.escape(set);
         } else if !self.escapes.exposed_sets.contains(set.index()) {
