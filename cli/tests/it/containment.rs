@@ -707,12 +707,14 @@ int main(int argc, char **argv) {
 #[test]
 fn a_fixed_mapping_within_an_earlier_one_withholds_no_proof() {
     assert_open_lines(
-        "#include <sys/mman.h>
-int main(void) {
+        "#include <string.h>
+#include <sys/mman.h>
+int main(int argc, char **argv) {
   char *page = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (page == MAP_FAILED) return 1;
   mmap(page, 4096, PROT_READ | PROT_WRITE, MAP_FIXED | MAP_PRIVATE | MAP_ANONYMOUS, -1, 0); // OPEN
   count();
+  return argc > 1 && strlen(argv[1]) > 1;
 }",
     );
 }
