@@ -48,6 +48,4 @@ pub struct Estimates {
     pub objects_beyond_library: FxHashSet<ObjectId>,
     /// The allocations whose objects it neither changes nor releases.
     pub allocations_beyond_library: FxHashSet<EdgeId>,
-    /// Whether no execution passes a construct that [calls functions later](cfa::Construct::calls_later).
-    pub excludes_later_calls: bool,
 }

@@ -31,7 +31,7 @@ pub(crate) fn background(heap: &Heap, calls: &[EdgeId], edge: EdgeId) -> Effect 
     if calls.iter().any(enters_thread) {
         damage = Damage::All;
     }
-    if damage == Damage::Call && !heap.may_call_later() {
+    if damage == Damage::Call && !known.calls_later() {
         // The library only writes to memory that it has kept.
         return Effect { objects: damage, ..Effect::default() };
     }

@@ -7,7 +7,7 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::domain::{Path, PointsTo};
-use crate::effects::{Effect, Later, Scope};
+use crate::effects::{Effect, Scope};
 use crate::memory::Memory;
 use crate::offsets::Bytes;
 use crate::state::Slot;
@@ -100,8 +100,6 @@ impl PointsTo {
             }
         }
         estimates.written = self.written_globals(&globals);
-        estimates.excludes_later_calls =
-            !self.checked.module.has_threads() && self.effects.later < Later::Calls;
         self.add_storage_beyond_library(&mut estimates);
         estimates
     }
@@ -111,7 +109,8 @@ impl PointsTo {
         let module = &self.checked.module;
         if self.syntax.externals.confined_calls.is_empty()
             || self.memory.is_lost()
-            || !estimates.excludes_later_calls
+            || module.has_threads()
+            || self.tables.interference.calls_later()
         {
             return;
         }

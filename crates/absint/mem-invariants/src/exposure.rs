@@ -161,11 +161,6 @@ impl Heap {
             }
     }
 
-    /// Whether code that is not analysed may call functions of the program at any time.
-    pub fn may_call_later(&self) -> bool {
-        self.tables.interference.calls_later() && !self.estimates.excludes_later_calls
-    }
-
     /// Notes the start of a thread or callback that is not analysed. All units then run again.
     pub fn note_unanalysed_start(&mut self) {
         if !std::mem::replace(&mut self.has_unanalysed_start, true) {

@@ -76,7 +76,7 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
         [has_argument_strings, may_execute_data, has_shared_memory, has_unchecked_output];
     let checks = [checks_overlap, checks_bounds, checks_initialisation, checks_leaks];
     let mut program = Name::of((module.machine, &module.device_memory, environment, checks));
-    program.include((heap.layers.bits(), &heap.ir.options.faults, heap.may_call_later()));
+    program.include((heap.layers.bits(), &heap.ir.options.faults));
     statuses.iter().for_each(|&var| program.include(outline.variable(var)));
 
     let spared = heap.estimates.allocations_beyond_library.iter().sorted();
