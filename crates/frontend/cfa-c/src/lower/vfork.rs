@@ -77,17 +77,17 @@ impl<'a> Lower<'a> {
         }
         let taken = |node| edges(node).filter(|edge| self.may_pass(&edge.op, &zeros));
         let nodes = cfa::reachable([start], |node| taken(node).map(|edge| edge.dst));
-        let mut calls = FxHashSet::default();
-        for (name, node, span) in &self.calls {
-            if nodes.contains(node) || passed.contains(node) {
-                if !Fact::SafeAfterVfork.holds_for(name) {
-                    return false;
-                }
-                calls.insert(*span);
-            }
-        }
+        let sites = self.calls.iter().filter(|it| nodes.contains(&it.1) || passed.contains(&it.1));
+        let safe = sites.clone().filter(|(name, ..)| Fact::SafeAfterVfork.holds_for(name));
+        // The helpers of a model are called at its span.
+        let calls = FxHashSet::from_iter(safe.map(|&(.., span)| span));
         !nodes.contains(&self.cx.exit)
-            && nodes.into_iter().flat_map(taken).all(|edge| self.is_harmless(edge, &zeros, &calls))
+            && sites.into_iter().all(|(.., span)| calls.contains(span))
+            && nodes
+                .iter()
+                .copied()
+                .flat_map(taken)
+                .all(|edge| self.is_harmless(edge, &zeros, &calls))
     }
 
     /// Whether an execution may pass `op` while the variables `zeros` are 0.
