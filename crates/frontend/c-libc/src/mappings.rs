@@ -75,14 +75,28 @@ pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, value
     let what = "a mapping at a fixed address";
     out.when(is_fixed, |out| {
         let is_outside = may_leave_object(out, values).unwrap_or(fixed);
+        // No access to such pages raises a signal.
+        if !has_flags(out, values, 2, PROT_READ | PROT_WRITE)
+            || !has_flags(out, values, 3, MAP_ANONYMOUS)
+        {
+            note_changed_pages(out, values);
+        }
         let (inside, after) = (out.enter_if(is_outside), out.fresh());
-        note_changed_pages(out, values);
         out.refuse(Construct::from(what).interfering());
         out.flow_to(after);
         out.resume(inside);
-        refuse_call(out, call_that_writes_later(call.name, what), &values[..1]);
+        // As a number, the address gives its object to the library and says nothing about its pages.
+        let word = Type::Int(out.machine().size_type());
+        let start = word_argument(out, values, 0).map(|start| Val::Int(start, word));
+        refuse_call(out, call_that_writes_later(call.name, what), start.as_slice());
         out.flow_to(after);
     });
+}
+
+/// Whether the argument `at` is a constant with all these `flags`.
+fn has_flags(out: &mut impl Caller, values: &[Val], at: usize, flags: u32) -> bool {
+    let value = word_argument(out, values, at).and_then(|it| out.exprs().as_const(it));
+    value.is_some_and(|it| it & i128::from(flags) == i128::from(flags))
 }
 
 /// The condition that the pages of a call of `mmap` are not known to lie within one writable object.
@@ -130,12 +144,12 @@ pub(crate) fn note_changed_pages(out: &mut impl Caller, values: &[Val]) {
 
 /// Records which pages a call of `mprotect` may make inaccessible. The call stays open unless they lie within one object.
 pub(crate) fn protect_pages(out: &mut impl Caller, values: &[Val]) {
-    let [start, bytes, protection] = [0, 1, 2].map(|at| word_argument(out, values, at));
+    let [start, bytes] = [0, 1].map(|at| word_argument(out, values, at));
     let (Some(start), Some(bytes), true) = (start, bytes, out.checks_reads()) else {
         return out.refuse(Construct::Trap(cfa::PROTECTION.into()));
     };
-    let protection = protection.and_then(|it| out.exprs().as_const(it));
-    out.note_protection(start, protection.is_some_and(|it| it & i128::from(PROT_READ) != 0));
+    let stays_readable = has_flags(out, values, 2, PROT_READ);
+    out.note_protection(start, stays_readable);
     let is_doubtful = may_exceed_object(out, start, bytes, false);
     out.when(is_doubtful, |out| out.refuse(Construct::Trap(cfa::PROTECTION.into())));
 }
