@@ -135,6 +135,9 @@ options! {
     /// Whether a points-to analysis precedes the passes.
     "absint.floor" in MemoryPasses,
     absint_floor: bool = "true";
+    /// The steps after which that analysis pauses, so that the modular pass has results first; 0 for no pause.
+    "absint.floorPause" in MemoryPasses,
+    absint_floor_pause: Option<Steps> = "1G";
     /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
     "absint.withoutLayers" in MemoryPasses,
     absint_without_layers: Vec<Layers> = "";

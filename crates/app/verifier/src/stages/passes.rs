@@ -38,8 +38,6 @@ const STEPS_PER_EDGE: Steps = Steps::new(350_000);
 /// in a larger one the head start would not suffice.
 const HEAD_START: HeadStart =
     HeadStart { floor_steps: Steps::mega(12)..Steps::mega(230), steps: Steps::mega(3600) };
-/// The floor of most programs of ten thousand lines ends within these steps.
-const FLOOR_PAUSE: Steps = Steps::giga(1);
 /// With more open checks than this, no refinement is expected to complete the proof.
 const MANY_ALARMS: usize = 100;
 /// A pass counts as making progress if it proves this percentage of the open checks.
@@ -145,7 +143,7 @@ impl Passes {
             self_check: run.verifier.self_check.clone(),
             wanted: Wanted {
                 head_start: has_head_start.then_some(HEAD_START),
-                floor_pause: (!is_compared).then_some(FLOOR_PAUSE),
+                floor_pause: run.queue[id].stage.config.absint_floor_pause.filter(|_| !is_compared),
                 missing_facts: self.decide_checks && run.effort.is_fresh(),
                 all_passes: true,
                 invariants: run.verifier.invariants,
@@ -369,7 +367,9 @@ fn note_independent(run: &mut Run<'_>, result: &PassResult, proved: &[&Check]) {
         let is_independent = if run.decisions.is_concurrent(check) {
             modular.as_ref().is_some_and(is_proved_by)
         } else {
-            !result.doubtful_accesses.contains(&check.span)
+            // The floor does not vouch for what only its stand-in has proved.
+            !check.targets.iter().any(|&it| result.reachable.reaches(it))
+                && !result.doubtful_accesses.contains(&check.span)
         };
         if is_independent {
             found.push(check.id);
