@@ -95,18 +95,22 @@ fn a_call_keeps_the_global_variables_that_it_does_not_write() {
     assert_eq!(has_alarms("size = 50;"), [true, true]);
 }
 
-#[test]
-fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
-    // The fault needs several rounds of the fixpoint, so a pass that did not go on would miss it.
+/// A program whose fault needs several rounds of a fixpoint, so that a pass that did not go on would miss it.
+fn late_fault() -> String {
     let long_body = "if (__VERIFIER_nondet_int()) calls = 1;".repeat(60);
-    let text = &format!(
+    format!(
         "unsigned a, b, c; volatile int calls; char table[4];
         void shift(void) {{ {long_body} a = b; b = c; c = 4; }}
         int main(void) {{
             while (__VERIFIER_nondet_int()) shift();
             return table[a] + calls;
         }}"
-    );
+    )
+}
+
+#[test]
+fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
+    let text = &late_fault();
     let (modular, whole) = (Some(Extent::Modular), Some(Extent::Whole));
     assert_eq!(passes(text, Some(Steps::giga(1))), [(None, true), (whole, true), (modular, true)]);
     assert_eq!(passes(text, Some(Steps::new(1))), [(None, true), (modular, true), (whole, true)]);
@@ -116,7 +120,7 @@ fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
 fn a_long_floor_pauses_for_a_modular_pass_and_then_proves_as_much() {
     let alarms = |floor_pause| {
         let wanted = Wanted { floor_pause, ..Wanted::default() };
-        let results = first_results(&program("17", "16", "17"), wanted);
+        let results = first_results(&late_fault(), wanted);
         Vec::from_iter(results.iter().map(|it| (it.is_stand_in(), it.alarms.len())))
     };
     let (straight, paused) = (alarms(None), alarms(Some(Steps::new(1))));
